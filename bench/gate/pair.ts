@@ -2,6 +2,8 @@
  * Measures a series of rows on a new pair of clusters: one of this tree, and one of the other build. Both are started, filled and warmed
  * at the same time. One after the other, the first would rest meanwhile, and only the second would collect its garbage during the turns.
  */
+
+import { startAll } from "../../test/support/cleanup.js";
 import type { Missing } from "../../test/support/processes/server-binary.js";
 import { startTurns } from "../harness/generator.js";
 import { type Bench, fill, loadOf, measureLoad } from "../harness/measure.js";
@@ -12,7 +14,7 @@ import {
   roomyQuota,
   startBenchCluster,
 } from "../harness/servers.js";
-import { inRandomOrder, startAll, type TurnFigures, takeTurns } from "../harness/turns.js";
+import { inRandomOrder, type TurnFigures, takeTurns } from "../harness/turns.js";
 import { diskFor, measureSteady, type Pace } from "../suites/steady-suite.js";
 import { smallBatches } from "../suites/suites.js";
 import type { FloodRow, GateRow, Series } from "./rows.js";

@@ -1,36 +1,22 @@
 /** The load generator: a Go program, compiled once for each version of its sources. */
-import { createHash } from "node:crypto";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { mkdir, rename } from "node:fs/promises";
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import type { MemberTlsFiles } from "../../test/support/certificates/certificates.js";
-import { runToEnd, TestProcess } from "../../test/support/processes/child-process.js";
+import { deferred } from "../../test/support/cleanup.js";
+import { TestProcess } from "../../test/support/processes/child-process.js";
 import { repositoryRoot } from "../../test/support/processes/server-binary.js";
 import type { LatencyBucket } from "../../test/support/statistics.js";
+import { goBinary } from "../../test/support/tools/go-tools.js";
 import type { LoadClient } from "../options.js";
 import type { Turn } from "./turns.js";
 
 const sourceDirectory = join(repositoryRoot, "bench/load");
-const cacheDirectory = join(repositoryRoot, "node_modules/.cache/quorate");
-const buildTimeoutMs = 280_000;
 /** The generator ends itself earlier; this is for one that hangs. */
 const graceMs = 60_000;
 const tenthsPerMs = 10_000;
 
-export async function buildGenerator(): Promise<string> {
-  const hash = createHash("sha256").update(process.arch);
-  for (const name of readdirSync(sourceDirectory).sort()) {
-    hash.update(`\0${name}\0`).update(readFileSync(join(sourceDirectory, name)));
-  }
-  const binary = join(cacheDirectory, `bench-load-${hash.digest("hex").slice(0, 16)}`);
-  if (existsSync(binary)) return binary;
-  await mkdir(cacheDirectory, { recursive: true });
-  const built = await runToEnd("go", ["build", "-o", `${binary}.new`, "."], {
-    ...{ cwd: sourceDirectory, env: { CGO_ENABLED: "0" }, timeoutMs: buildTimeoutMs },
-  });
-  if (built.code !== 0) throw new Error(`the load generator was not built:\n${built.stderr}`);
-  await rename(`${binary}.new`, binary);
-  return binary;
+export function buildGenerator(): Promise<string> {
+  return goBinary("bench-load", sourceDirectory, readdirSync(sourceDirectory), ["build"]);
 }
 
 export interface Load {
@@ -132,10 +118,6 @@ function summaryOf(json: string, args: readonly string[]): LoadSummary {
 const holdTimeoutMs = 60_000;
 const stopGraceMs = 30_000;
 
-export interface OpenLoad {
-  stop(): Promise<void>;
-}
-
 /** `line` resolves with the first line of the generator that starts with `start`. */
 function spawnGenerator(binary: string, args: readonly string[]) {
   const started = new TestProcess(binary, args);
@@ -150,20 +132,20 @@ function spawnGenerator(binary: string, args: readonly string[]) {
             cause,
           });
         }),
-    stop: async (): Promise<void> => void (await started.stop(stopGraceMs)),
+    ending: deferred(() => started.stop(stopGraceMs)),
   };
 }
 
-/** Resolves when the server holds all watches of `load`. They stay open until `stop`. */
+/** Resolves when the server holds all watches of `load`. They stay open until the result is disposed of. */
 export async function startHolding(
   binary: string,
   endpoints: readonly string[],
   load: Load,
-): Promise<OpenLoad> {
-  const { started, line, stop } = spawnGenerator(binary, argsOf(endpoints, load));
+): Promise<AsyncDisposable> {
+  const { started, line, ending } = spawnGenerator(binary, argsOf(endpoints, load));
   const timer = setTimeout(() => started.signal("SIGKILL"), holdTimeoutMs);
   await line("ready").finally(() => clearTimeout(timer));
-  return { stop };
+  return ending;
 }
 
 export interface TurnTiming {
@@ -171,7 +153,7 @@ export interface TurnTiming {
   readonly warmUpMs?: number;
 }
 
-export interface LoadInTurns extends OpenLoad {
+export interface LoadInTurns extends AsyncDisposable {
   turn(): Promise<Turn>;
 }
 
@@ -183,11 +165,11 @@ export async function startTurns(
   { turnMs, warmUpMs = 0 }: TurnTiming,
 ): Promise<LoadInTurns> {
   const args = [...argsOf(endpoints, load), "-turn", `${turnMs}ms`, "-warm-up", `${warmUpMs}ms`];
-  const { started, line, stop } = spawnGenerator(binary, args);
+  const { started, line, ending } = spawnGenerator(binary, args);
   await line("ready");
   let turns = 0;
   return {
-    stop,
+    ...ending,
     async turn() {
       const number = `${++turns} `;
       started.signal("SIGUSR1");

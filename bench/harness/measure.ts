@@ -1,11 +1,12 @@
 /** Measures one run of a load, and alternates such runs between the servers. */
 import { setTimeout as delay } from "node:timers/promises";
+import { Cleanup } from "../../test/support/cleanup.js";
 import { cpuSeconds, writtenBytes } from "../../test/support/processes/proc.js";
 import { percentile } from "../../test/support/statistics.js";
 import type { BenchOptions } from "../options.js";
-import type { Metric } from "../report/metrics.js";
-import type { RowResult, Samples, Side } from "../report/results.js";
-import type { FillPlan } from "../suites/row.js";
+import type { RowResult, Side } from "../report/results.js";
+import { addFigures, type Figures, newResult } from "../report/results.js";
+import type { FillPlan, RowBase } from "../suites/row.js";
 import { loadKeys, valueBytes } from "../suites/rows.js";
 import { type Load, type LoadSummary, runLoad } from "./generator.js";
 import {
@@ -28,7 +29,7 @@ const fillStartMs = 10_000;
 const fillKeysPerSecondMin = 1_000;
 const fillBytesPerSecondMin = 10e6;
 
-export type Clusters = Partial<Record<Side, BenchCluster>>;
+export type Clusters = readonly BenchCluster[];
 
 /** The generator's binary, the options, and a function that prints progress. */
 export interface Bench {
@@ -90,16 +91,8 @@ export async function fill(
     throw new Error(`${keys} keys were not written in time: the machine is too busy`);
 }
 
-function addSample(samples: Samples, metric: Metric, value: number): void {
-  const known = samples[metric];
-  if (known === undefined) samples[metric] = [value];
-  else known.push(value);
-}
-
-export function addFigures(samples: Samples, figures: Partial<Record<Metric, number | undefined>>): void {
-  for (const [metric, value] of Object.entries(figures)) {
-    if (value !== undefined) addSample(samples, metric as Metric, value);
-  }
+export async function fillAll(bench: Bench, clusters: Clusters, plan: FillPlan): Promise<void> {
+  for (const cluster of clusters) await fill(bench, cluster, plan);
 }
 
 export interface LoadFigures {
@@ -154,43 +147,34 @@ export async function interleave(
   runs: number,
   step: (cluster: BenchCluster, run: number) => Promise<void>,
 ): Promise<void> {
-  const present = Object.values(clusters);
   for (let run = 0; run < runs; run++) {
-    for (const cluster of run % 2 === 0 ? present : present.toReversed()) await step(cluster, run);
+    for (const cluster of run % 2 === 0 ? clusters : clusters.toReversed()) await step(cluster, run);
   }
 }
 
 /** Runs the load on each server once. Returns the requests a second of the slower one. */
 export async function warm(bench: Bench, clusters: Clusters, load: Load): Promise<number> {
   let slowest = Number.POSITIVE_INFINITY;
-  await interleave(clusters, 1, async (cluster) => {
+  for (const cluster of clusters)
     slowest = Math.min(slowest, (await measureLoad(bench, cluster, load)).throughput);
-  });
+
   return slowest;
 }
 
-/** Warms each server with one run, then measures both in turns, as often as the options say. */
-export async function measureInTurns(
+/** Measures the servers in turns, as often as the options say. */
+export async function measureRow(
   bench: Bench,
   clusters: Clusters,
-  loads: { readonly warming: Load; readonly full: Load },
-  result: RowResult,
-): Promise<void> {
-  await warm(bench, clusters, loads.warming);
-  await measureWarm(bench, clusters, loads.full, result);
-}
-
-/** Measures warm servers in turns. */
-export async function measureWarm(
-  bench: Bench,
-  clusters: Clusters,
-  load: Load,
-  result: RowResult,
-): Promise<void> {
-  await interleave(clusters, bench.options.runs, async (cluster) => {
-    result.samples[cluster.side] ??= {};
-    addFigures(result.samples[cluster.side]!, await measureLoad(bench, cluster, load));
+  row: RowBase,
+  measure: (cluster: BenchCluster) => Promise<Figures>,
+  { warmUpRuns = 0 } = {},
+): Promise<RowResult> {
+  const result = newResult(row);
+  await interleave(clusters, warmUpRuns + bench.options.runs, async (cluster, run) => {
+    const figures = await measure(cluster);
+    if (run >= warmUpRuns) addFigures(result, cluster.side, figures);
   });
+  return result;
 }
 
 /** One cluster for each kind of server. They end with the block that has them. */
@@ -200,18 +184,10 @@ export async function startClusters(
   members: number,
   settings: ClusterSettings = {},
 ): Promise<Clusters & AsyncDisposable> {
-  const clusters: Clusters = {};
-  const destroyAll = async (): Promise<void> => {
-    await Promise.all(Object.values(clusters).map((cluster) => cluster.processes.destroy()));
-  };
-  try {
-    for (const [side, launch] of Object.entries(launches) as [Side, Launch][]) {
-      const options = { ...settings, members, under: bench.options.directory };
-      clusters[side] = await startBenchCluster(side, launch, options);
-    }
-  } catch (error) {
-    await destroyAll();
-    throw error;
-  }
-  return Object.assign(clusters, { [Symbol.asyncDispose]: destroyAll });
+  await using cleanup = new Cleanup();
+  const options = { ...settings, members, under: bench.options.directory };
+  const clusters: BenchCluster[] = [];
+  for (const [side, launch] of Object.entries(launches) as [Side, Launch][])
+    clusters.push(cleanup.use(await startBenchCluster(side, launch, options)));
+  return cleanup.handTo(clusters);
 }

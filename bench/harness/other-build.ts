@@ -4,15 +4,12 @@ import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { cacheDirectory, makeOnce, run } from "../../test/support/made-once.js";
 import { findCommit, installSources } from "../../test/support/processes/old-release.js";
-import { type ServerBinary, versionOf } from "../../test/support/processes/server-binary.js";
+import { ourBinaryAt, type ServerBinary } from "../../test/support/processes/server-binary.js";
 
 /** `name` is a `bin/etcd`, or a commit of this repository. */
 export async function otherBuild(name: string): Promise<ServerBinary> {
   const isFile = statSync(name, { throwIfNoEntry: false })?.isFile() === true;
-  const path = isFile ? resolve(name) : await buildCommit(name);
-  const version = versionOf(path);
-  if (version === undefined) throw new Error(`${path} does not start`);
-  return { path, version, ours: true };
+  return ourBinaryAt(isFile ? resolve(name) : await buildCommit(name));
 }
 
 /** Runs the commit's own build, unless the cache has it. The quick build of `buildRelease` has no bundle, so it is not what users run. */

@@ -4,14 +4,15 @@ import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { connect } from "../../src/client/index.js";
+import { Cleanup, deferred } from "../../test/support/cleanup.js";
 import { freePorts } from "../../test/support/network/ports.js";
 import { advertisedPeerUrl, clientEndpoint } from "../../test/support/processes/cluster.js";
-import { threadsCpuSeconds } from "../../test/support/processes/proc.js";
+import { residentBytes, threadsCpuSeconds } from "../../test/support/processes/proc.js";
 import { ProcessCluster } from "../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../test/support/processes/server-binary.js";
 import { makeTempDir } from "../../test/support/temp-dir.js";
 import type { Side } from "../report/results.js";
-import { type OpenLoad, startProbe } from "./generator.js";
+import { startProbe } from "./generator.js";
 import type { SlowDisk } from "./slow-disk.js";
 import type { Contender } from "./turns.js";
 
@@ -78,6 +79,7 @@ export async function startBenchCluster(
 ): Promise<BenchCluster> {
   const { security, linkDelayMs, extraArgs = [], disk } = options;
   const directory = await makeTempDir(`bench-${side}`, options.under);
+  await using cleanup = new Cleanup();
   const processes = await ProcessCluster.launch(binary, {
     count: options.members,
     extraArgs,
@@ -92,13 +94,9 @@ export async function startBenchCluster(
       },
     }),
   });
-  try {
-    const endpoints = await (side === "floor" ? floorEndpoints : healthyEndpoints)(processes);
-    return { side, binary, processes, endpoints, [Symbol.asyncDispose]: () => processes.destroy() };
-  } catch (error) {
-    await processes.destroy();
-    throw error;
-  }
+  cleanup.use(processes);
+  const endpoints = await (side === "floor" ? floorEndpoints : healthyEndpoints)(processes);
+  return cleanup.handTo({ side, binary, processes, endpoints });
 }
 
 async function healthyEndpoints(processes: ProcessCluster): Promise<readonly string[]> {
@@ -122,16 +120,20 @@ export function sumOf({ processes }: BenchCluster, figure: (pid: number) => numb
   return processes.members.reduce((sum, { process }) => sum + figure(process.pid), 0);
 }
 
+export function residentMb(cluster: BenchCluster): number {
+  return sumOf(cluster, residentBytes) / 1e6;
+}
+
 /** The loads end with the block that has it. */
 export function contenderOf(
   cluster: BenchCluster,
   turn: Contender["turn"],
-  loads: readonly OpenLoad[],
+  loads: readonly AsyncDisposable[],
 ): Contender & AsyncDisposable {
   return {
     turn,
     cpuSeconds: () => sumOf(cluster, threadsCpuSeconds),
-    [Symbol.asyncDispose]: async () => void (await Promise.all(loads.map((load) => load.stop()))),
+    ...deferred(() => Promise.all(loads.map((load) => load[Symbol.asyncDispose]()))),
   };
 }
 

@@ -92,19 +92,3 @@ export async function takeTurns(
     };
   });
 }
-
-/** Starts an item for each part at the same time. They end with the block that has them. If one fails to start, the others end at once. */
-export async function startAll<Part, Item extends AsyncDisposable>(
-  parts: readonly Part[],
-  start: (part: Part) => Promise<Item>,
-): Promise<readonly Item[] & AsyncDisposable> {
-  const starts = await Promise.allSettled(parts.map(start));
-  const items = starts.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
-  const disposeAll = async () => void (await Promise.all(items.map((item) => item[Symbol.asyncDispose]())));
-  const failed = starts.find((one) => one.status === "rejected");
-  if (failed !== undefined) {
-    await disposeAll();
-    throw failed.reason;
-  }
-  return Object.assign(items, { [Symbol.asyncDispose]: disposeAll });
-}

@@ -3,8 +3,7 @@
  * LevelDB compacts more the more it holds.
  */
 
-import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setImmediate as nextStep } from "node:timers/promises";
 import { silentLogger } from "../../src/base/logger.js";
@@ -14,6 +13,7 @@ import { openRevisionStore } from "../../src/storage/leveldb/open-revision-store
 import type { LevelRevisionStore } from "../../src/storage/leveldb/revision-store.js";
 import { silentStoreObserver } from "../../src/storage/leveldb/store-observer.js";
 import { testMemory } from "../../test/support/fakes/test-memory.js";
+import { makeTempDir } from "../../test/support/temp-dir.js";
 import { type Figure, type Timing, time, timeAsync } from "../harness/timing.js";
 
 const valueBytes = 300;
@@ -29,16 +29,12 @@ const deps = {
 
 /** Writes to the temporary directory of the system. */
 export async function run(): Promise<(Figure | Timing)[]> {
-  const directory = await mkdtemp(join(tmpdir(), "revision-store-bench-"));
+  await using directory = await makeTempDir("bench-revision-store");
   const figures: (Figure | Timing)[] = [];
-  try {
-    for (const batch of [100, 1, 3_000])
-      figures.push(...(await writes(join(directory, `write-${batch}`), batch)));
-    figures.push(...(await reads(join(directory, "read"))));
-    figures.push(...(await overwrites(join(directory, "overwrite"))));
-  } finally {
-    await rm(directory, { recursive: true, force: true });
-  }
+  for (const batch of [100, 1, 3_000])
+    figures.push(...(await writes(join(directory.path, `write-${batch}`), batch)));
+  figures.push(...(await reads(join(directory.path, "read"))));
+  figures.push(...(await overwrites(join(directory.path, "overwrite"))));
   return figures;
 }
 

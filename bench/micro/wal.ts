@@ -2,28 +2,24 @@
  * The Raft log alone: appends of 1, 100 and 1,000 entries with an fdatasync each, and reading the log back. The log is
  * in the temporary directory of the system, which must be on a disk: a sync in a memory file system costs nothing.
  */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { limits } from "../../src/base/limits.js";
 import { silentLogger } from "../../src/base/logger.js";
 import { type Entry, EntryType } from "../../src/core/raft/types.js";
 import { createWal, openWal } from "../../src/storage/wal/open.js";
 import { percentileOf } from "../../test/support/statistics.js";
+import { makeTempDir } from "../../test/support/temp-dir.js";
 import { type Figure, type Timing, timeAsync } from "../harness/timing.js";
 
 const segmentBytes = limits.walSegmentBytes;
 const data = new Uint8Array(300).fill(120);
 
 export async function run(): Promise<(Figure | Timing)[]> {
-  const parent = await mkdtemp(join(tmpdir(), "quorate-bench-wal-"));
-  try {
-    const results: (Figure | Timing)[] = [];
-    for (const batch of [1, 100, 1_000]) results.push(...(await measure(join(parent, `by-${batch}`), batch)));
-    return results;
-  } finally {
-    await rm(parent, { recursive: true, force: true });
-  }
+  await using parent = await makeTempDir("bench-wal");
+  const results: (Figure | Timing)[] = [];
+  for (const batch of [1, 100, 1_000])
+    results.push(...(await measure(join(parent.path, `by-${batch}`), batch)));
+  return results;
 }
 
 async function measure(directory: string, batch: number): Promise<(Figure | Timing)[]> {

@@ -2,17 +2,17 @@
  * How long one member's event loop is blocked while requests of all kinds arrive at once. Everything behind a long step
  * waits that long, heartbeats too.
  */
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { loadavg } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { machineFacts } from "../../test/support/processes/proc.js";
 import type { ServerBinary } from "../../test/support/processes/server-binary.js";
-import { percentile } from "../../test/support/statistics.js";
+import { makeTempDir } from "../../test/support/temp-dir.js";
 import { type Load, runLoad } from "../harness/generator.js";
-import { type Bench, fill, loadOf } from "../harness/measure.js";
-import { type BenchCluster, interpreterLaunch, type Launch, startBenchCluster } from "../harness/servers.js";
+import { type Bench, fill, latenciesOf, loadOf } from "../harness/measure.js";
+import { interpreterLaunch, type Launch, startBenchCluster } from "../harness/servers.js";
 import type { LoopDelay, PausesResult } from "../report/results.js";
 import { formatFigure, machineLine, markdownTable } from "../report/table.js";
 
@@ -35,36 +35,29 @@ const crowds: readonly Pick<Load, "workload" | "clients" | "connections" | "limi
 export async function measurePauses(bench: Bench, binary: ServerBinary): Promise<PausesResult> {
   const { options, generator } = bench;
   const machine = await machineFacts(options.directory);
-  const directory = await mkdtemp(join(options.directory, "quorate-bench-pauses-"));
-  const report = join(directory, "delay.json");
-  let cluster: BenchCluster | undefined;
-  try {
-    const launch = watchedLaunch(binary, report);
-    cluster = await startBenchCluster("ours", launch, { members: 1, under: options.directory });
-    const { endpoints } = cluster;
-    await fill(bench, cluster, { keys });
-    const ask = (durationMs: number) =>
-      Promise.all(
-        crowds.map((crowd) => runLoad(generator, endpoints, loadOf(options, { ...crowd, keys, durationMs }))),
-      );
-    await ask(warmMs);
-    cluster.processes.signal(0, "SIGUSR2");
-    const summaries = await ask(options.quick ? durations.quick : durations.full);
-    cluster.processes.signal(0, "SIGUSR2");
-    const loads = summaries.map((summary, at) => ({
-      ...{ workload: crowds[at]!.workload, clients: crowds[at]!.clients },
-      perSecond: summary.requests / summary.seconds,
-      p50: percentile(summary.latencyBuckets, 0.5),
-      p99: percentile(summary.latencyBuckets, 0.99),
-    }));
-    const lateMs = await readReport(report);
-    machine.loadAfter = loadavg()[0]!;
-    const { client } = options;
-    return { kind: "pauses", startedAt: new Date().toISOString(), client, machine, loads, lateMs };
-  } finally {
-    await cluster?.processes.destroy();
-    await rm(directory, { recursive: true, force: true });
-  }
+  await using directory = await makeTempDir("bench-pauses", options.directory);
+  const report = join(directory.path, "delay.json");
+  const launch = watchedLaunch(binary, report);
+  await using cluster = await startBenchCluster("ours", launch, { members: 1, under: options.directory });
+  const { endpoints } = cluster;
+  await fill(bench, cluster, { keys });
+  const ask = (durationMs: number) =>
+    Promise.all(
+      crowds.map((crowd) => runLoad(generator, endpoints, loadOf(options, { ...crowd, keys, durationMs }))),
+    );
+  await ask(warmMs);
+  cluster.processes.signal(0, "SIGUSR2");
+  const summaries = await ask(options.quick ? durations.quick : durations.full);
+  cluster.processes.signal(0, "SIGUSR2");
+  const loads = summaries.map((summary, at) => ({
+    ...{ workload: crowds[at]!.workload, clients: crowds[at]!.clients },
+    perSecond: summary.requests / summary.seconds,
+    ...latenciesOf(summary),
+  }));
+  const lateMs = await readReport(report);
+  machine.loadAfter = loadavg()[0]!;
+  const { client } = options;
+  return { kind: "pauses", startedAt: new Date().toISOString(), client, machine, loads, lateMs };
 }
 
 export function pausesText(result: PausesResult): string {

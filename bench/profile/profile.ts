@@ -1,12 +1,13 @@
 /** Where the CPU time of one member goes while it serves puts, and while it serves gets. */
-import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
+import { readdir, readFile } from "node:fs/promises";
 import { loadavg } from "node:os";
 import { join } from "node:path";
 import { machineFacts } from "../../test/support/processes/proc.js";
 import { repositoryRoot, type ServerBinary } from "../../test/support/processes/server-binary.js";
+import { makeTempDir } from "../../test/support/temp-dir.js";
 import { runLoad } from "../harness/generator.js";
 import { type Bench, fill, loadOf } from "../harness/measure.js";
-import { type BenchCluster, interpreterLaunch, type Launch, startBenchCluster } from "../harness/servers.js";
+import { interpreterLaunch, type Launch, startBenchCluster } from "../harness/servers.js";
 import type { ProfilePart, ProfileResult, WorkloadProfile } from "../report/results.js";
 import { markdownTable } from "../report/table.js";
 import { loadKeys } from "../suites/rows.js";
@@ -53,28 +54,25 @@ function profiledLaunch(binary: ServerBinary, profileDirectory: string): Launch 
 }
 
 async function profileOf(bench: Bench, binary: ServerBinary, workload: string): Promise<WorkloadProfile> {
-  const directory = await mkdtemp(join(bench.options.directory, "quorate-bench-profile-"));
-  const launch = profiledLaunch(binary, directory);
-  let cluster: BenchCluster | undefined;
-  try {
-    cluster = await startBenchCluster("ours", launch, { members: 1, under: bench.options.directory });
-    await fill(bench, cluster, { keys: loadKeys });
-    const load = loadOf(bench.options, { workload, ...crowd, durationMs: measuredMs });
-    await runLoad(bench.generator, cluster.endpoints, { ...load, durationMs: warmMs });
-    const summary = await runLoad(bench.generator, cluster.endpoints, load);
-    // The profile has another clock, so the time of the load is counted back from the end of the profile.
-    const endedAtMs = performance.now();
-    await cluster.processes.stop(0);
-    const stoppedAtMs = performance.now();
-    const profile = await readProfile(directory);
-    const lengthMicros = profile.timeDeltas.reduce((sum, delta) => sum + delta, 0);
-    const toMicros = lengthMicros - (stoppedAtMs - endedAtMs) * 1000;
-    const span = { fromMicros: toMicros - summary.seconds * 1e6, toMicros };
-    return summariseProfile(profile, span, { workload, requests: summary.requests });
-  } finally {
-    await cluster?.processes.destroy();
-    await rm(directory, { recursive: true, force: true });
-  }
+  await using directory = await makeTempDir("bench-profile", bench.options.directory);
+  const launch = profiledLaunch(binary, directory.path);
+  await using cluster = await startBenchCluster("ours", launch, {
+    members: 1,
+    under: bench.options.directory,
+  });
+  await fill(bench, cluster, { keys: loadKeys });
+  const load = loadOf(bench.options, { workload, ...crowd, durationMs: measuredMs });
+  await runLoad(bench.generator, cluster.endpoints, { ...load, durationMs: warmMs });
+  const summary = await runLoad(bench.generator, cluster.endpoints, load);
+  // The profile has another clock, so the time of the load is counted back from the end of the profile.
+  const endedAtMs = performance.now();
+  await cluster.processes.stop(0);
+  const stoppedAtMs = performance.now();
+  const profile = await readProfile(directory.path);
+  const lengthMicros = profile.timeDeltas.reduce((sum, delta) => sum + delta, 0);
+  const toMicros = lengthMicros - (stoppedAtMs - endedAtMs) * 1000;
+  const span = { fromMicros: toMicros - summary.seconds * 1e6, toMicros };
+  return summariseProfile(profile, span, { workload, requests: summary.requests });
 }
 
 async function readProfile(directory: string): Promise<CpuProfile> {

@@ -2,10 +2,12 @@
  * The CPU time of the longest turn of a member's event loop while it serves one heavy request. Small requests wait for one or
  * two such turns. Other programs on the machine do not change the figures much.
  */
-import { mkdtemp, rm } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { connect, get, put, type QuorateClient } from "../../src/client/index.js";
+import { inParallel } from "../../test/support/clients/raw-client.js";
 import type { ServerBinary } from "../../test/support/processes/server-binary.js";
+import { makeTempDir } from "../../test/support/temp-dir.js";
 import type { Bench } from "../harness/measure.js";
 import { startBenchCluster } from "../harness/servers.js";
 import { markdownTable } from "../report/table.js";
@@ -75,11 +77,7 @@ const requests: readonly HeavyStep[] = [
   {
     title: `list of ${leases.toLocaleString("en")} leases`,
     prepare: async (client) => {
-      let granted = 0;
-      const grant = async (): Promise<void> => {
-        while (granted++ < leases) await client.leases.grant(3_600);
-      };
-      await Promise.all(Array.from({ length: grantsAtOnce }, grant));
+      await inParallel(leases, grantsAtOnce, () => client.leases.grant(3_600));
       return () => client.leases.list();
     },
   },
@@ -99,26 +97,21 @@ async function readSnapshot({ maintenance }: QuorateClient): Promise<void> {
 
 /** Returns a table for the docs. */
 export async function measureSteps({ options, say }: Bench, binary: ServerBinary): Promise<string> {
-  const directory = await mkdtemp(join(options.directory, "quorate-bench-steps-"));
-  const report = join(directory, "delay.json");
+  await using directory = await makeTempDir("bench-steps", options.directory);
+  const report = join(directory.path, "delay.json");
   const launch = watchedLaunch(binary, report);
-  const cluster = await startBenchCluster("ours", launch, { members: 1, under: options.directory });
+  await using cluster = await startBenchCluster("ours", launch, { members: 1, under: options.directory });
   const cells = [[`one request, ${keys.toLocaleString("en")} keys`, "longest turn"]];
-  try {
-    await using client = connect({ endpoints: cluster.endpoints, timeouts: { callMs } });
-    for (const { title, prepare } of requests) {
-      const run = await prepare(client);
-      cluster.processes.signal(0, "SIGUSR2");
-      await run();
-      cluster.processes.signal(0, "SIGUSR2");
-      const { longestTurn } = await readReport(report);
-      await rm(report);
-      say(`${title}: ${longestTurn.toFixed(1)} ms`);
-      cells.push([title, `${longestTurn.toFixed(0)} ms`]);
-    }
-    return markdownTable(cells);
-  } finally {
-    await cluster.processes.destroy();
-    await rm(directory, { recursive: true, force: true });
+  await using client = connect({ endpoints: cluster.endpoints, timeouts: { callMs } });
+  for (const { title, prepare } of requests) {
+    const run = await prepare(client);
+    cluster.processes.signal(0, "SIGUSR2");
+    await run();
+    cluster.processes.signal(0, "SIGUSR2");
+    const { longestTurn } = await readReport(report);
+    await rm(report);
+    say(`${title}: ${longestTurn.toFixed(1)} ms`);
+    cells.push([title, `${longestTurn.toFixed(0)} ms`]);
   }
+  return markdownTable(cells);
 }

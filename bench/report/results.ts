@@ -25,6 +25,15 @@ export function newResult({ id, title, targets }: Omit<RowResult, "samples">): R
   return { id, title, targets, samples: {} };
 }
 
+/** The figures of one run. One that is undefined was not measured. */
+export type Figures = Partial<Record<Metric, number | undefined>>;
+
+export function addFigures({ samples }: RowResult, side: Side, figures: Figures): void {
+  samples[side] ??= {};
+  for (const [metric, value] of Object.entries(figures) as [Metric, number | undefined][])
+    if (value !== undefined) samples[side][metric] = [...(samples[side][metric] ?? []), value];
+}
+
 export interface TableResult {
   readonly kind: "table";
   readonly startedAt: string;

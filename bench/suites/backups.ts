@@ -4,12 +4,14 @@ import { dirname, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { connect } from "../../src/client/index.js";
 import { makeAgeKey } from "../../test/support/certificates/age-keys.js";
+import { inParallel } from "../../test/support/clients/raw-client.js";
 import { type S3Proxy, startS3Proxy } from "../../test/support/network/s3-proxy.js";
 import { startMinio } from "../../test/support/network/s3-servers.js";
 import { runToEnd } from "../../test/support/processes/child-process.js";
 import { diskBytesMax, residentBytes } from "../../test/support/processes/proc.js";
 import { median } from "../../test/support/statistics.js";
 import { makeTempDir } from "../../test/support/temp-dir.js";
+import { timeOf } from "../../test/support/time-of.js";
 import { type Bench, loadOf, measureLoad } from "../harness/measure.js";
 import {
   type BenchCluster,
@@ -133,15 +135,8 @@ async function measureSnapshot(setup: Setup): Promise<void> {
 /** A third of each value is random. The generator's values are all equal, and would compress to nothing. */
 async function putPods({ endpoints }: BenchCluster, pods: number): Promise<void> {
   await using client = connect({ endpoints, timeouts: { callMs: minuteMs } });
-  let next = 0;
-  const write = async (): Promise<void> => {
-    while (next < pods)
-      await client.kv.put(
-        `/pods/${next++}`,
-        randomFillSync(Buffer.alloc(valueBytes), 0, Math.round(valueBytes / 3)),
-      );
-  };
-  await Promise.all(Array.from({ length: writers }, write));
+  const value = () => randomFillSync(Buffer.alloc(valueBytes), 0, Math.round(valueBytes / 3));
+  await inParallel(pods, writers, (at) => client.kv.put(`/pods/${at}`, value()));
 }
 
 async function hasBackup({ endpoints }: BenchCluster): Promise<boolean> {
@@ -152,9 +147,7 @@ async function hasBackup({ endpoints }: BenchCluster): Promise<boolean> {
 }
 
 async function secondsOf(work: () => Promise<void>): Promise<number> {
-  const startedMs = performance.now();
-  await work();
-  return Math.round((performance.now() - startedMs) / 1_000);
+  return Math.round((await timeOf(work)) / 1_000);
 }
 
 function megabytes(bytes: number): string {

@@ -1,22 +1,23 @@
 /** How cost grows with clients, value size, members and keys. */
 import { loadavg } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
-import { machineFacts, residentBytes } from "../../test/support/processes/proc.js";
+import { machineFacts } from "../../test/support/processes/proc.js";
 import { median } from "../../test/support/statistics.js";
 import type { Load } from "../harness/generator.js";
 import {
   type Bench,
   type Clusters,
-  fill,
+  fillAll,
   interleave,
   type LoadFigures,
   loadOf,
   measureLoad,
   startClusters,
+  warm,
 } from "../harness/measure.js";
 import type { Launches } from "../harness/servers.js";
-import { measureRestart, sumOf } from "../harness/servers.js";
-import type { GrowthResult, Plot, Point, Series, Side } from "../report/results.js";
+import { measureRestart, residentMb } from "../harness/servers.js";
+import type { GrowthResult, Plot, Point, Side } from "../report/results.js";
 import { loadKeys } from "./rows.js";
 
 const clientCounts = [1, 10, 100, 1_000] as const;
@@ -28,18 +29,21 @@ const durationMs = 2_000;
 const peaceMs = 3_000;
 const pageLimit = 500;
 
-/** Collects points by the name of their line, in the order in which they are added. */
-class Lines {
-  readonly #lines = new Map<string, Point[]>();
+/** A plot that collects points by the name of their line, in the order in which they are added. */
+class GrowingPlot implements Plot {
+  readonly series: { readonly name: string; readonly points: Point[] }[] = [];
+
+  constructor(
+    readonly name: string,
+    readonly title: string,
+    readonly xLabel: string,
+    readonly yLabel: string,
+  ) {}
 
   add(name: string, x: number, y: number): void {
-    const points = this.#lines.get(name);
-    if (points === undefined) this.#lines.set(name, [{ x, y }]);
-    else points.push({ x, y });
-  }
-
-  get series(): readonly Series[] {
-    return [...this.#lines].map(([name, points]) => ({ name, points }));
+    const line = this.series.find((known) => known.name === name);
+    if (line === undefined) this.series.push({ name, points: [{ x, y }] });
+    else line.points.push({ x, y });
   }
 }
 
@@ -53,9 +57,7 @@ async function measureBoth(
   each: (side: Side, figure: (of: Exclude<keyof LoadFigures, "written">) => number) => void,
 ): Promise<void> {
   const found = new Map<Side, LoadFigures[]>();
-  await interleave(clusters, 1, async (cluster) => {
-    await measureLoad(bench, cluster, { ...load, durationMs: durationMs / 2 });
-  });
+  await warm(bench, clusters, { ...load, durationMs: durationMs / 2 });
   await interleave(clusters, bench.options.runs, async (cluster) => {
     const figures = await measureLoad(bench, cluster, load);
     found.set(cluster.side, [...(found.get(cluster.side) ?? []), figures]);
@@ -63,23 +65,13 @@ async function measureBoth(
   for (const [side, figures] of found) each(side, (of) => median(figures.map((one) => one[of])));
 }
 
-async function withClusters<Result>(
-  bench: Bench,
-  launches: Launches,
-  members: number,
-  use: (clusters: Clusters) => Promise<Result>,
-): Promise<Result> {
-  await using clusters = await startClusters(bench, launches, members);
-  return await use(clusters);
-}
-
 function crowdOf(clients: number): Pick<Load, "clients" | "connections"> {
   return { clients, connections: Math.max(1, clients / 10) };
 }
 
 async function growWithClients(bench: Bench, clusters: Clusters): Promise<readonly Plot[]> {
-  const throughput = new Lines();
-  const cpu = new Lines();
+  const throughput = new GrowingPlot("clients", "Requests by clients, 1 member", "clients", "requests/s");
+  const cpu = new GrowingPlot("clients-cpu", "Server CPU of a request by clients, 1 member", "clients", "µs");
   for (const workload of ["put", "get"]) {
     for (const clients of clientCounts) {
       const load = loadOf(bench.options, { workload, ...crowdOf(clients), durationMs });
@@ -90,104 +82,64 @@ async function growWithClients(bench: Bench, clusters: Clusters): Promise<readon
       bench.say(`${workload} with ${clients} clients`);
     }
   }
-  const common = { xLabel: "clients" };
-  return [
-    {
-      ...common,
-      name: "clients",
-      title: "Requests by clients, 1 member",
-      yLabel: "requests/s",
-      series: throughput.series,
-    },
-    {
-      ...{ ...common, name: "clients-cpu", title: "Server CPU of a request by clients, 1 member" },
-      ...{ yLabel: "µs", series: cpu.series },
-    },
-  ];
+  return [throughput, cpu];
 }
 
 async function growWithValues(bench: Bench, clusters: Clusters): Promise<readonly Plot[]> {
-  const lines = new Lines();
+  const title = "Puts by size of value, 100 clients, 1 member";
+  const plot = new GrowingPlot("values", title, "bytes of a value", "puts/s");
   for (const valueBytes of valueSizes) {
     const load = loadOf(bench.options, { valueBytes, ...crowdOf(100), durationMs });
     await measureBoth(bench, clusters, load, (side, figure) => {
-      lines.add(names[side], valueBytes, figure("throughput"));
+      plot.add(names[side], valueBytes, figure("throughput"));
     });
     bench.say(`put of ${valueBytes} bytes`);
   }
-  const labels = { xLabel: "bytes of a value", yLabel: "puts/s" };
-  return [
-    {
-      name: "values",
-      title: "Puts by size of value, 100 clients, 1 member",
-      ...labels,
-      series: lines.series,
-    },
-  ];
+  return [plot];
+}
+
+async function growOnOneMember(bench: Bench, launches: Launches): Promise<readonly Plot[]> {
+  await using clusters = await startClusters(bench, launches, 1);
+  await fillAll(bench, clusters, { keys: loadKeys });
+  return [...(await growWithClients(bench, clusters)), ...(await growWithValues(bench, clusters))];
 }
 
 async function growWithMembers(bench: Bench, launches: Launches): Promise<readonly Plot[]> {
-  const lines = new Lines();
+  const title = "Requests by members, 100 clients";
+  const plot = new GrowingPlot("members", title, "members, all on this machine", "requests/s");
   for (const members of memberCounts) {
-    await withClusters(bench, launches, members, async (clusters) => {
-      for (const cluster of Object.values(clusters)) await fill(bench, cluster, { keys: loadKeys });
-      for (const workload of ["put", "get"]) {
-        const load = loadOf(bench.options, { workload, ...crowdOf(100), durationMs });
-        await measureBoth(bench, clusters, load, (side, figure) => {
-          lines.add(`${workload}, ${names[side]}`, members, figure("throughput"));
-        });
-      }
-    });
+    await using clusters = await startClusters(bench, launches, members);
+    await fillAll(bench, clusters, { keys: loadKeys });
+    for (const workload of ["put", "get"]) {
+      const load = loadOf(bench.options, { workload, ...crowdOf(100), durationMs });
+      await measureBoth(bench, clusters, load, (side, figure) => {
+        plot.add(`${workload}, ${names[side]}`, members, figure("throughput"));
+      });
+    }
     bench.say(`${members} members`);
   }
-  const labels = { xLabel: "members, all on this machine", yLabel: "requests/s" };
-  return [{ name: "members", title: "Requests by members, 100 clients", ...labels, series: lines.series }];
+  return [plot];
 }
 
 async function growWithKeys(bench: Bench, launches: Launches): Promise<readonly Plot[]> {
-  const page = new Lines();
-  const memory = new Lines();
-  const restart = new Lines();
-  await withClusters(bench, launches, 1, async (clusters) => {
-    let filled = 0;
-    for (const keys of keyCounts) {
-      if (bench.options.quick && keys > quickKeysMax) break;
-      for (const cluster of Object.values(clusters)) await fill(bench, cluster, { keys, from: filled });
-      filled = keys;
-      await delay(peaceMs);
-      for (const cluster of Object.values(clusters))
-        memory.add(names[cluster.side], keys, sumOf(cluster, residentBytes) / 1e6);
-      const load = loadOf(bench.options, { workload: "page", keys, limit: pageLimit, durationMs });
-      await measureBoth(bench, clusters, load, (side, figure) => page.add(names[side], keys, figure("p50")));
-      for (const cluster of Object.values(clusters))
-        restart.add(names[cluster.side], keys, await measureRestart(cluster, bench.generator));
-      bench.say(`${keys} keys`);
-    }
-  });
-  const common = { xLabel: "keys" };
-  return [
-    {
-      ...common,
-      name: "keys-page",
-      title: `Time of a page of ${pageLimit} keys by keys`,
-      yLabel: "ms",
-      series: page.series,
-    },
-    {
-      ...common,
-      name: "keys-memory",
-      title: "Resident memory by keys of 256 bytes",
-      yLabel: "MB",
-      series: memory.series,
-    },
-    {
-      ...common,
-      name: "keys-restart",
-      title: "Restart to first read by keys",
-      yLabel: "ms",
-      series: restart.series,
-    },
-  ];
+  const page = new GrowingPlot("keys-page", `Time of a page of ${pageLimit} keys by keys`, "keys", "ms");
+  const memory = new GrowingPlot("keys-memory", "Resident memory by keys of 256 bytes", "keys", "MB");
+  const restart = new GrowingPlot("keys-restart", "Restart to first read by keys", "keys", "ms");
+  await using clusters = await startClusters(bench, launches, 1);
+  let filled = 0;
+  for (const keys of keyCounts) {
+    if (bench.options.quick && keys > quickKeysMax) break;
+    await fillAll(bench, clusters, { keys, from: filled });
+    filled = keys;
+    await delay(peaceMs);
+    for (const cluster of clusters) memory.add(names[cluster.side], keys, residentMb(cluster));
+    const load = loadOf(bench.options, { workload: "page", keys, limit: pageLimit, durationMs });
+    await measureBoth(bench, clusters, load, (side, figure) => page.add(names[side], keys, figure("p50")));
+    for (const cluster of clusters)
+      restart.add(names[cluster.side], keys, await measureRestart(cluster, bench.generator));
+    bench.say(`${keys} keys`);
+  }
+  return [page, memory, restart];
 }
 
 export async function measureGrowth(
@@ -197,12 +149,8 @@ export async function measureGrowth(
 ): Promise<GrowthResult> {
   const machine = await machineFacts(bench.options.directory);
   const startedAt = new Date().toISOString();
-  const onOne = await withClusters(bench, launches, 1, async (clusters) => {
-    for (const cluster of Object.values(clusters)) await fill(bench, cluster, { keys: loadKeys });
-    return [...(await growWithClients(bench, clusters)), ...(await growWithValues(bench, clusters))];
-  });
   const plots = [
-    ...onOne,
+    ...(await growOnOneMember(bench, launches)),
     ...(await growWithMembers(bench, launches)),
     ...(await growWithKeys(bench, launches)),
   ];

@@ -1,12 +1,14 @@
 /** Measures how long small requests wait beside one heavy request. */
 import { setTimeout as delay } from "node:timers/promises";
 import { connect, put, type QuorateClient } from "../../src/client/index.js";
+import { startAll } from "../../test/support/cleanup.js";
+import { inParallel } from "../../test/support/clients/raw-client.js";
 import { TestProcess } from "../../test/support/processes/child-process.js";
+import { timeOf } from "../../test/support/time-of.js";
 import { goTool } from "../../test/support/tools/go-tools.js";
-import { addFigures, type Bench, type Clusters, startClusters } from "../harness/measure.js";
+import { type Bench, startClusters } from "../harness/measure.js";
 import type { BenchCluster, Launches } from "../harness/servers.js";
-import type { Metric } from "../report/metrics.js";
-import { newResult, type RowResult } from "../report/results.js";
+import { addFigures, type Figures, newResult, type RowResult } from "../report/results.js";
 import type { HeavyRow } from "./heavy-rows.js";
 
 const allKeys = "/bench/key/";
@@ -21,15 +23,13 @@ const txnsAtOnce = 20;
 export async function measureHeavyRow(bench: Bench, launches: Launches, row: HeavyRow): Promise<RowResult> {
   const result = newResult(row);
   for (let run = 0; run < bench.options.runs; run++) {
-    await using started = await startClusters(bench, launches, 3);
-    const clusters: Clusters = started;
-    for (const cluster of Object.values(clusters)) {
+    await using clusters = await startClusters(bench, launches, 3);
+    for (const cluster of clusters) {
       const request = await prepare(cluster, {
         ...row,
         keys: bench.options.quick ? row.keys / 10 : row.keys,
       });
-      result.samples[cluster.side] ??= {};
-      addFigures(result.samples[cluster.side]!, await waitsBeside(cluster, request));
+      addFigures(result, cluster.side, await waitsBeside(cluster, request));
     }
   }
   return result;
@@ -72,38 +72,28 @@ export async function writeKeys(
   keys: number,
   options: { readonly lease?: bigint },
 ): Promise<void> {
-  let next = 0;
-  const write = async (): Promise<void> => {
-    while (next < keys) {
-      const first = next;
-      next += keysPerTxn;
-      const puts = Array.from({ length: keysPerTxn }, (_, at) =>
-        put(`${allKeys}${first + at}`, "value", options),
-      );
-      await client
-        .txn()
-        .then(...puts)
-        .commit();
-    }
-  };
-  await Promise.all(Array.from({ length: txnsAtOnce }, write));
+  await inParallel(Math.ceil(keys / keysPerTxn), txnsAtOnce, (txn) => {
+    const puts = Array.from({ length: keysPerTxn }, (_, at) =>
+      put(`${allKeys}${txn * keysPerTxn + at}`, "value", options),
+    );
+    return client
+      .txn()
+      .then(...puts)
+      .commit();
+  });
 }
 
 /** The longest wait of each kind of small request, which clients of all members send, and the time of the heavy one. */
-async function waitsBeside(
-  cluster: BenchCluster,
-  { args, input }: HeavyRequest,
-): Promise<Partial<Record<Metric, number>>> {
-  const clients = cluster.endpoints.map((endpoint) =>
+async function waitsBeside(cluster: BenchCluster, { args, input }: HeavyRequest): Promise<Figures> {
+  await using clients = await startAll(cluster.endpoints, async (endpoint) =>
     connect({ endpoints: [endpoint], timeouts: { callMs } }),
   );
   const figures = { duration: 0, longest: 0, longestGet: 0, longestKeepAlive: 0 };
   let ended = false;
   const repeat = async (kind: Exclude<keyof typeof figures, "duration">, ask: () => Promise<unknown>) => {
     while (!ended) {
-      const startedMs = performance.now();
-      await repeated(ask);
-      figures[kind] = Math.max(figures[kind], performance.now() - startedMs);
+      const tookMs = await timeOf(() => repeated(ask));
+      figures[kind] = Math.max(figures[kind], tookMs);
       await delay(pauseMs);
     }
   };
@@ -128,7 +118,6 @@ async function waitsBeside(
     return figures;
   } finally {
     ended = true;
-    await Promise.all(clients.map((client) => client.close()));
   }
 }
 

@@ -1,16 +1,16 @@
 /** Measures what operators do with a large store: `snapshot save`, `snapshot restore`, and `defrag` while clients write. */
-import { mkdtemp, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { connect } from "../../src/client/index.js";
 import { TestProcess } from "../../test/support/processes/child-process.js";
 import { residentBytes } from "../../test/support/processes/proc.js";
+import { makeTempDir } from "../../test/support/temp-dir.js";
+import { timeOf } from "../../test/support/time-of.js";
 import { goTool } from "../../test/support/tools/go-tools.js";
-import { addFigures, type Bench, type Clusters, interleave } from "../harness/measure.js";
+import { type Bench, type Clusters, measureRow } from "../harness/measure.js";
 import type { BenchCluster } from "../harness/servers.js";
 import { sumOf } from "../harness/servers.js";
-import type { Metric } from "../report/metrics.js";
-import { newResult, type RowResult } from "../report/results.js";
+import type { Figures, RowResult } from "../report/results.js";
 import type { OperationRow } from "./rows.js";
 
 const bytesPerMegabyte = 1e6;
@@ -19,27 +19,18 @@ const memoryMs = 50;
 const writers = 8;
 
 /** All clusters have the keys of the row. */
-export async function measureOperationRow(
-  bench: Bench,
-  clusters: Clusters,
-  row: OperationRow,
-): Promise<RowResult> {
-  const result = newResult(row);
-  for (const cluster of Object.values(clusters)) result.samples[cluster.side] = {};
-  const directory = await mkdtemp(join(bench.options.directory, "quorate-bench-snapshots-"));
-  try {
-    await interleave(clusters, bench.options.runs, async (cluster, run) => {
-      const path = join(directory, `${cluster.side}-${run}`);
-      addFigures(result.samples[cluster.side]!, await operations[row.operation](cluster, path));
-      await rm(path, { recursive: true, force: true });
-    });
-  } finally {
-    await rm(directory, { recursive: true, force: true });
-  }
-  return result;
+export function measureOperationRow(bench: Bench, clusters: Clusters, row: OperationRow): Promise<RowResult> {
+  return measureRow(bench, clusters, row, (cluster) => measureOperation(bench, cluster, row.operation));
 }
 
-type Figures = Partial<Record<Metric, number>>;
+export async function measureOperation(
+  { options }: Bench,
+  cluster: BenchCluster,
+  operation: OperationRow["operation"],
+): Promise<Figures> {
+  await using directory = await makeTempDir("bench-snapshots", options.directory);
+  return await operations[operation](cluster, join(directory.path, cluster.side));
+}
 
 const operations: Readonly<
   Record<OperationRow["operation"], (cluster: BenchCluster, path: string) => Promise<Figures>>
@@ -48,27 +39,13 @@ const operations: Readonly<
   async restore(cluster, path) {
     const file = `${path}.db`;
     await runTool(cluster, "etcdctl", saveArguments(cluster, file), true);
-    try {
-      return await runTool(cluster, "etcdutl", ["snapshot", "restore", file, "--data-dir", path], false);
-    } finally {
-      await rm(file);
-    }
+    return runTool(cluster, "etcdutl", ["snapshot", "restore", file, "--data-dir", path], false);
   },
   defrag: (cluster) => longestPut(cluster),
 };
 
 function saveArguments(cluster: BenchCluster, path: string): readonly string[] {
   return ["--endpoints", cluster.endpoints[0]!, "snapshot", "save", path];
-}
-
-/** `snapshot save` to a file that is removed again. */
-export async function saveSnapshot(cluster: BenchCluster, directory: string): Promise<Figures> {
-  const path = join(directory, `quorate-bench-${process.pid}.db`);
-  try {
-    return await operations.save(cluster, path);
-  } finally {
-    await rm(path, { force: true });
-  }
 }
 
 /** Each server is used with its own tools. The memory is that of the tool, and of the member if it takes part. */
@@ -116,9 +93,9 @@ async function longestPut({ endpoints }: BenchCluster): Promise<Figures> {
     }
   };
   const writing = Array.from({ length: writers }, (_, writer) => write(writer));
-  const startedMs = performance.now();
-  await client.maintenance.defragment({ endpoint: endpoints[0]!, timeoutMs: 120_000 });
-  const duration = performance.now() - startedMs;
+  const duration = await timeOf(() =>
+    client.maintenance.defragment({ endpoint: endpoints[0]!, timeoutMs: 120_000 }),
+  );
   ended = true;
   await Promise.all(writing);
   return { duration, longest };

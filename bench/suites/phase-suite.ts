@@ -1,23 +1,14 @@
 /** Measures the phases of a large Kubernetes store. The percentiles are those of the writes during a phase. */
 import { setTimeout as delay } from "node:timers/promises";
 import { connect } from "../../src/client/index.js";
-import { residentBytes } from "../../test/support/processes/proc.js";
+import { timeOf } from "../../test/support/time-of.js";
 import { type Load, runLoad, startHolding } from "../harness/generator.js";
-import {
-  addFigures,
-  type Bench,
-  type Clusters,
-  fill,
-  interleave,
-  loadOf,
-  measureLoad,
-  startClusters,
-} from "../harness/measure.js";
+import { type Bench, fill, loadOf, measureLoad, measureRow, startClusters } from "../harness/measure.js";
 import type { BenchCluster, Launches } from "../harness/servers.js";
-import { sumOf } from "../harness/servers.js";
-import { newResult, type RowResult } from "../report/results.js";
+import { residentMb } from "../harness/servers.js";
+import type { RowResult } from "../report/results.js";
 import type { PhaseRow } from "./large-rows.js";
-import { saveSnapshot } from "./operation-suites.js";
+import { measureOperation } from "./operation-suites.js";
 
 const valueBytes = 10_000;
 const writesPerSecond = 300;
@@ -36,20 +27,13 @@ export async function measurePhaseRows(
   const { pods } = rows[0]!;
   // The quota counts the history too.
   const extraArgs = ["--quota-backend-bytes", String(8 * pods * valueBytes)];
-  await using started = await startClusters(bench, launches, 1, { extraArgs });
-  const clusters: Clusters = started;
-  for (const cluster of Object.values(clusters)) {
+  await using clusters = await startClusters(bench, launches, 1, { extraArgs });
+  for (const cluster of clusters) {
     bench.say(`putting ${pods} pods into ${cluster.side}`);
     await fill(bench, cluster, { keys: pods, valueBytes });
   }
-  for (const row of rows) {
-    const result = newResult(row);
-    await interleave(clusters, bench.options.runs, async (cluster) => {
-      result.samples[cluster.side] ??= {};
-      addFigures(result.samples[cluster.side]!, await measurePhase(bench, cluster, row));
-    });
-    finished(result);
-  }
+  for (const row of rows)
+    finished(await measureRow(bench, clusters, row, (cluster) => measurePhase(bench, cluster, row)));
 }
 
 async function measurePhase(bench: Bench, cluster: BenchCluster, row: PhaseRow) {
@@ -62,22 +46,18 @@ async function measurePhase(bench: Bench, cluster: BenchCluster, row: PhaseRow) 
     ...{ client: "grpc-go", clients: 30, connections: apiServers, rate: writesPerSecond },
     ...{ keys: row.pods, valueBytes, durationMs: phaseMsMax },
   });
-  const holding = await startHolding(bench.generator, cluster.endpoints, watches);
-  try {
-    // A compaction needs something to drop.
-    if (row.phase === "compact")
-      await measureLoad(bench, cluster, { ...writes, durationMs: steadyMsOf(bench) });
-    let working: Promise<number | undefined> | undefined;
-    const { p50, p99, serverCpu } = await measureLoad(bench, cluster, writes, (stop) => {
-      working = phases[row.phase](bench, cluster, row);
-      working.then(stop, stop);
-    });
-    const duration = await working;
-    const resident = sumOf(cluster, residentBytes) / 1e6;
-    return { p50, p99, resident, duration, serverCpu: row.phase === "steady" ? serverCpu : undefined };
-  } finally {
-    await holding.stop();
-  }
+  await using _watches = await startHolding(bench.generator, cluster.endpoints, watches);
+  // A compaction needs something to drop.
+  if (row.phase === "compact")
+    await measureLoad(bench, cluster, { ...writes, durationMs: steadyMsOf(bench) });
+  let working: Promise<number | undefined> | undefined;
+  const { p50, p99, serverCpu } = await measureLoad(bench, cluster, writes, (stop) => {
+    working = phases[row.phase](bench, cluster, row);
+    working.then(stop, stop);
+  });
+  const duration = await working;
+  const resident = residentMb(cluster);
+  return { p50, p99, resident, duration, serverCpu: row.phase === "steady" ? serverCpu : undefined };
 }
 
 function steadyMsOf({ options }: Bench): number {
@@ -109,9 +89,7 @@ const phases: Readonly<
   async compact(_bench, { endpoints }) {
     await using client = connect({ endpoints, timeouts: { callMs: phaseMsMax } });
     const { header } = await client.kv.get("absent");
-    const startedMs = performance.now();
-    await client.kv.compact(header!.revision, { physical: true, timeoutMs: phaseMsMax });
-    return performance.now() - startedMs;
+    return await timeOf(() => client.kv.compact(header!.revision, { physical: true, timeoutMs: phaseMsMax }));
   },
-  save: async (bench, cluster) => (await saveSnapshot(cluster, bench.options.directory)).duration,
+  save: async (bench, cluster) => (await measureOperation(bench, cluster, "save")).duration,
 };

@@ -1,25 +1,25 @@
 /** Measures the rows at a moderate load in turns (../harness/turns.ts), on clusters that are in their first minutes. */
 import { setTimeout as delay } from "node:timers/promises";
 import { InOrder } from "../../src/base/async/in-order.js";
+import { startAll } from "../../test/support/cleanup.js";
 import { TestProcess } from "../../test/support/processes/child-process.js";
 import { threadsCpuSeconds } from "../../test/support/processes/proc.js";
 import type { Missing } from "../../test/support/processes/server-binary.js";
 import { makeTempDir } from "../../test/support/temp-dir.js";
 import { floorLaunch } from "../floor/launch.js";
 import { startHolding, startTurns, type TurnTiming } from "../harness/generator.js";
-import { addFigures, type Bench, type Clusters, fill, loadOf, startClusters } from "../harness/measure.js";
+import { type Bench, fillAll, loadOf, startClusters } from "../harness/measure.js";
 import { type BenchCluster, contenderOf, type Launches, sumOf } from "../harness/servers.js";
 import { mountSlowDisk, type SlowDisk } from "../harness/slow-disk.js";
 import {
   type Contender,
   inRandomOrder,
   settle,
-  startAll,
   type TurnFigures,
   takeTurns,
   turnMs,
 } from "../harness/turns.js";
-import { newResult, type RowResult } from "../report/results.js";
+import { addFigures, newResult, type RowResult } from "../report/results.js";
 import type { Setup, SteadyRow, Work } from "./steady-rows.js";
 
 /** How clusters are prepared for a row, and how long they are measured. */
@@ -62,14 +62,10 @@ export async function measureSteadyRows(
   rows: readonly SteadyRow[],
   finished: (row: RowResult) => void,
 ): Promise<void> {
-  const directory = await makeTempDir("bench-floor");
-  try {
-    const floor = bench.options.against === undefined ? { floor: await floorLaunch(directory.path) } : {};
-    for (const row of rows)
-      finished(await measureOnNewClusters(bench, { ...launches, ...(hasFloor(row) && floor) }, row));
-  } finally {
-    await directory.remove();
-  }
+  await using directory = await makeTempDir("bench-floor");
+  const floor = bench.options.against === undefined ? { floor: await floorLaunch(directory.path) } : {};
+  for (const row of rows)
+    finished(await measureOnNewClusters(bench, { ...launches, ...(hasFloor(row) && floor) }, row));
 }
 
 async function measureOnNewClusters(bench: Bench, launches: Launches, row: SteadyRow): Promise<RowResult> {
@@ -84,21 +80,14 @@ async function measureOnNewClusters(bench: Bench, launches: Launches, row: Stead
     // This is also the order in which they are filled and warmed.
     const shuffled = Object.fromEntries(inRandomOrder(Object.entries(launches)));
     await using clusters = await startClusters(bench, shuffled, setup.members, { ...setup, disk });
-    const all = Object.values(clusters as Clusters);
     // The floor has no store.
-    const storing = all.filter(({ side }) => side !== "floor");
-    for (const plan of row.store) for (const cluster of storing) await fill(bench, cluster, plan);
-    const figures = await measureSteady(
-      bench,
-      all,
-      row,
-      Math.min(left, runsPerCluster),
-      paces[sizeOf(bench)],
-    );
-    for (const [at, { side }] of all.entries()) {
-      result.samples[side] ??= {};
+    const storing = clusters.filter(({ side }) => side !== "floor");
+    for (const plan of row.store) await fillAll(bench, storing, plan);
+    const pace = paces[sizeOf(bench)];
+    const figures = await measureSteady(bench, clusters, row, Math.min(left, runsPerCluster), pace);
+    for (const [at, { side }] of clusters.entries()) {
       const { cpu, p50, p99, calls } = figures[at]!;
-      addFigures(result.samples[side], { cpu, p50, p99, calls });
+      addFigures(result, side, { cpu, p50, p99, calls });
     }
   }
   return result;
@@ -141,14 +130,13 @@ export async function measureSteady(
   );
   if (typeof state === "string" && !(await settle(works)))
     bench.say(`${row.id}: a cluster is still busy with its setup, which distorts the figures`);
-  const loops = Array.from({ length: busyLoops }, () => new TestProcess(process.execPath, ["-e", busyLoop]));
-  try {
-    await (typeof state === "string" ? takeTurns(works, leadInRounds) : delay(startMs));
-    const spanMs = typeof state === "string" || bench.options.quick ? runMs : state.firstMs;
-    return await takeTurns(works, (runs * spanMs) / turnMs);
-  } finally {
-    await Promise.all(loops.map((loop) => loop.kill()));
-  }
+  await using _loops = await startAll(
+    Array.from({ length: busyLoops }),
+    async () => new TestProcess(process.execPath, ["-e", busyLoop]),
+  );
+  await (typeof state === "string" ? takeTurns(works, leadInRounds) : delay(startMs));
+  const spanMs = typeof state === "string" || bench.options.quick ? runMs : state.firstMs;
+  return await takeTurns(works, (runs * spanMs) / turnMs);
 }
 
 export async function startWork(

@@ -3,18 +3,18 @@ import { setTimeout as delay } from "node:timers/promises";
 import { residentBytes } from "../../test/support/processes/proc.js";
 import { runLoad, startHolding } from "../harness/generator.js";
 import {
-  addFigures,
   type Bench,
   type Clusters,
   fill,
-  interleave,
   loadOf,
-  measureInTurns,
+  measureLoad,
+  measureRow,
   startClusters,
+  warm,
 } from "../harness/measure.js";
 import type { BenchCluster, Launches } from "../harness/servers.js";
 import { sumOf } from "../harness/servers.js";
-import { newResult, type RowResult } from "../report/results.js";
+import { addFigures, newResult, type RowResult } from "../report/results.js";
 import type { HoldRow, StreamRow } from "./stream-rows.js";
 
 const durationMs = { full: 3_000, quick: 700 } as const;
@@ -33,15 +33,14 @@ const grantsPerSecondMin = 500;
 export async function measureStreamRow(bench: Bench, clusters: Clusters, row: StreamRow): Promise<RowResult> {
   const { quick } = bench.options;
   const { workload, clients, connections, streams, watches } = row;
-  const result = newResult(row);
   const size = quick ? "quick" : "full";
   const full = loadOf(bench.options, {
     ...{ workload, clients, connections, streams, watches },
     requests: quick ? Math.ceil(row.requests / quickShare) : row.requests,
     durationMs: row.requests > 0 ? putsMsMax : durationMs[size],
   });
-  await measureInTurns(bench, clusters, { warming: full, full }, result);
-  return result;
+  await warm(bench, clusters, full);
+  return measureRow(bench, clusters, row, (cluster) => measureLoad(bench, cluster, full));
 }
 
 /** Starts new servers for each run, because a server does not return all memory that it has used. */
@@ -49,10 +48,8 @@ export async function measureHoldRow(bench: Bench, launches: Launches, row: Hold
   const result = newResult(row);
   for (let run = 0; run < Math.min(bench.options.runs, holdRunsMax); run++) {
     await using clusters = await startClusters(bench, launches, 1);
-    await interleave(clusters, 1, async (cluster) => {
-      result.samples[cluster.side] ??= {};
-      addFigures(result.samples[cluster.side]!, { perItem: await bytesHeld(bench, cluster, row) });
-    });
+    for (const cluster of clusters)
+      addFigures(result, cluster.side, { perItem: await bytesHeld(bench, cluster, row) });
   }
   return result;
 }
@@ -71,13 +68,9 @@ async function holdWatches(bench: Bench, cluster: BenchCluster, { count }: HoldR
     ...{ workload: "hold-watches", connections: holdConnections },
     ...{ streams: holdStreams, watches: count / holdStreams },
   });
-  const holding = await startHolding(bench.generator, cluster.endpoints, load);
-  try {
-    await delay(peaceMs);
-    return sumOf(cluster, residentBytes);
-  } finally {
-    await holding.stop();
-  }
+  await using _watches = await startHolding(bench.generator, cluster.endpoints, load);
+  await delay(peaceMs);
+  return sumOf(cluster, residentBytes);
 }
 
 async function holdLeases(bench: Bench, cluster: BenchCluster, row: HoldRow): Promise<number> {

@@ -1,25 +1,22 @@
 /** Measures the rows of the table: requests under load, and a store of many keys. */
 
 import { setTimeout as delay } from "node:timers/promises";
-import { residentBytes } from "../../test/support/processes/proc.js";
 import { isAtLeast } from "../../test/support/processes/server-binary.js";
 import {
-  addFigures,
   type Bench,
   type Clusters,
   fill,
-  interleave,
+  fillAll,
   loadOf,
-  measureInTurns,
-  measureWarm,
+  measureLoad,
+  measureRow,
   startClusters,
   warm,
 } from "../harness/measure.js";
 import type { Launches } from "../harness/servers.js";
-import { measureRestart, roomyQuota, sumOf } from "../harness/servers.js";
-import { newResult, type RowResult } from "../report/results.js";
+import { measureRestart, residentMb, roomyQuota } from "../harness/servers.js";
+import { addFigures, newResult, type RowResult } from "../report/results.js";
 import { measureHeavyRow } from "./heavy-suites.js";
-import type { LargeRow } from "./large-rows.js";
 import { measureLargeRows } from "./large-suites.js";
 import { measureOperationRow } from "./operation-suites.js";
 import { measurePhaseRows } from "./phase-suite.js";
@@ -49,7 +46,6 @@ const firstBytes = 500e6;
  * A flood has few batches, so that code would still be slow in the rows.
  */
 export const smallBatches = { clients: 4, connections: 2, requests: 30_000, durationMs: 15_000 } as const;
-const bytesPerMegabyte = 1e6;
 
 /** Calls `finished` after each row. */
 export async function measureRows(
@@ -63,14 +59,9 @@ export async function measureRows(
   const steady = rows.filter((row) => row.kind === "steady");
   await measureSteadyRows(bench, launches, steady, finished);
   // Rows that need the same store share it.
-  const groups = new Map<string, LoadRow[]>();
-  for (const row of rows) {
-    if (row.kind !== "load") continue;
-    const { members, keys, valueBytes, security, linkDelayMs } = row;
-    const store = [members, keys, valueBytes, security, linkDelayMs].join(" ");
-    groups.set(store, [...(groups.get(store) ?? []), row]);
-  }
-  for (const group of groups.values()) await measureLoads(bench, launches, group, finished);
+  const loads = rows.filter((row) => row.kind === "load");
+  const storeOf = (row: LoadRow) => [row.members, row.keys, row.valueBytes, row.security, row.linkDelayMs];
+  for (const group of grouped(loads, storeOf)) await measureLoads(bench, launches, group, finished);
   const streams = rows.filter((row): row is StreamRow => row.kind === "stream");
   if (streams.length > 0) {
     await using clusters = await startClusters(bench, launches, 1);
@@ -80,26 +71,23 @@ export async function measureRows(
   if (tokens.length > 0) await measureTokens(bench, launches, tokens, finished);
   const stores = rows.filter(isKeysRow);
   if (stores.length > 0) await measureStores(bench, launches, stores, finished);
-  const large = new Map<string, LargeRow[]>();
-  for (const row of rows) {
-    if (row.kind !== "large") continue;
-    const store = `${row.gigabytes} ${row.valueBytes}`;
-    large.set(store, [...(large.get(store) ?? []), row]);
-  }
-  for (const group of large.values()) await measureLargeRows(bench, launches, group, finished);
+  const large = rows.filter((row) => row.kind === "large");
+  for (const group of grouped(large, (row) => [row.gigabytes, row.valueBytes]))
+    await measureLargeRows(bench, launches, group, finished);
   const phases = rows.filter((row) => row.kind === "phase");
-  for (const size of new Set(phases.map(({ pods }) => pods)))
-    await measurePhaseRows(
-      bench,
-      launches,
-      phases.filter(({ pods }) => pods === size),
-      finished,
-    );
+  for (const group of grouped(phases, (row) => [row.pods]))
+    await measurePhaseRows(bench, launches, group, finished);
   for (const row of rows) {
     if (row.kind === "heavy") finished(await measureHeavyRow(bench, launches, row));
     if (row.kind === "hold") finished(await measureHoldRow(bench, launches, row));
     if (isProductionRow(row)) finished(await measureProductionRow(bench, launches, row));
   }
+}
+
+/** The rows with equal keys, in the order of their first row. */
+function grouped<Item>(rows: readonly Item[], keyOf: (row: Item) => readonly unknown[]): readonly Item[][] {
+  const keys = rows.map((row) => keyOf(row).join());
+  return [...new Set(keys)].map((key) => rows.filter((_, at) => keys[at] === key));
 }
 
 function isProductionRow(row: Row): row is ProductionRow {
@@ -132,13 +120,12 @@ async function measureLoads(
     const first = { keys, valueBytes, requests, clients, connections: 5, durationMs: writeMsMax };
     await warm(bench, clusters, loadOf(bench.options, first));
   }
-  for (const cluster of Object.values(clusters)) await fill(bench, cluster, { keys, valueBytes });
+  await fillAll(bench, clusters, { keys, valueBytes });
   for (const row of rows) finished(await measureLoadRow(bench, clusters, row));
 }
 
 async function measureLoadRow(bench: Bench, clusters: Clusters, row: LoadRow): Promise<RowResult> {
   const { quick } = bench.options;
-  const result = newResult(row);
   const full = loadOf(bench.options, {
     // The lean client cannot send at a steady rate.
     client: row.rate === undefined ? bench.options.client : "grpc-go",
@@ -150,13 +137,8 @@ async function measureLoadRow(bench: Bench, clusters: Clusters, row: LoadRow): P
   // Servers usually run for days, so they are measured warm.
   const warming = { ...full, requests: Math.ceil(full.requests / 2), durationMs: full.durationMs / 2 };
   const perSecond = await warm(bench, clusters, warming);
-  await measureWarm(
-    bench,
-    clusters,
-    row.rate === "half" ? { ...full, rate: Math.floor(perSecond / 2) } : full,
-    result,
-  );
-  return result;
+  const load = row.rate === "half" ? { ...full, rate: Math.floor(perSecond / 2) } : full;
+  return measureRow(bench, clusters, row, (cluster) => measureLoad(bench, cluster, load));
 }
 
 async function measureStores(
@@ -170,7 +152,7 @@ async function measureStores(
   for (const keys of [0, 200_000, 1_000_000] as const) {
     const chosen = rows.filter((row) => row.keys === keys);
     if (chosen.length === 0) continue;
-    for (const cluster of Object.values(clusters)) {
+    for (const cluster of clusters) {
       if (keys === 0) break;
       bench.say(`putting keys up to ${keys} into ${cluster.side}`);
       await fill(bench, cluster, { keys, from: filled });
@@ -185,45 +167,31 @@ async function measureStores(
 }
 
 async function measureStoreRow(bench: Bench, clusters: Clusters, row: StoreRow): Promise<RowResult> {
-  const result = newResult(row);
-  const able = Object.fromEntries(
-    Object.entries(clusters).filter(([, cluster]) =>
-      isAtLeast(cluster.binary.version, row.since[0], row.since[1]),
-    ),
-  ) as Clusters;
-  for (const cluster of Object.values(able)) result.samples[cluster.side] = {};
+  const able = clusters.filter(({ binary }) => isAtLeast(binary.version, row.since[0], row.since[1]));
   switch (row.kind) {
-    case "resident":
+    case "resident": {
       await delay(peaceMs);
-      for (const cluster of Object.values(able))
-        addFigures(result.samples[cluster.side]!, {
-          resident: sumOf(cluster, residentBytes) / bytesPerMegabyte,
-        });
+      const result = newResult(row);
+      for (const cluster of able) addFigures(result, cluster.side, { resident: residentMb(cluster) });
       return result;
+    }
     case "restart":
-      await interleave(able, bench.options.runs, async (cluster) => {
-        addFigures(result.samples[cluster.side]!, {
-          restart: await measureRestart(cluster, bench.generator),
-        });
+      return measureRow(bench, able, row, async (cluster) => {
+        const restart = await measureRestart(cluster, bench.generator);
         await delay(peaceMs / 4);
+        return { restart };
       });
-      return result;
     case "read":
-      await measureStoreRead(bench, able, row, result);
-      return result;
+      return measureStoreRead(bench, able, row);
   }
 }
 
-async function measureStoreRead(
-  bench: Bench,
-  clusters: Clusters,
-  row: StoreRow,
-  result: RowResult,
-): Promise<void> {
+async function measureStoreRead(bench: Bench, clusters: Clusters, row: StoreRow): Promise<RowResult> {
   const { keys, workload, clients, limit, backgroundPuts } = row;
   const durationMs = bench.options.quick ? storeReadMs.quick : storeReadMs.full;
   const full = loadOf(bench.options, {
     ...{ keys, workload, clients, connections: Math.min(clients, 4), limit, backgroundPuts, durationMs },
   });
-  await measureInTurns(bench, clusters, { warming: { ...full, durationMs: durationMs / 2 }, full }, result);
+  await warm(bench, clusters, { ...full, durationMs: durationMs / 2 });
+  return measureRow(bench, clusters, row, (cluster) => measureLoad(bench, cluster, full));
 }

@@ -2,10 +2,10 @@
  * Measures the rows of `--warm`, one server after the other. In turns (../harness/turns.ts), a cluster would have its load for only half
  * of the time, and half of its compiling, collecting and flushing would delay the writes of the other server.
  */
-import { addFigures, type Bench, fill, loadOf, measureLoad } from "../harness/measure.js";
+import { type Bench, fill, loadOf, measureLoad } from "../harness/measure.js";
 import { type BenchCluster, type Launch, type Launches, startBenchCluster } from "../harness/servers.js";
 import { type Contender, inRandomOrder, settle, type TurnFigures, takeTurns } from "../harness/turns.js";
-import { newResult, type RowResult, type Side } from "../report/results.js";
+import { addFigures, newResult, type RowResult, type Side } from "../report/results.js";
 import { pods, secure, smallKubernetes } from "./steady-rows.js";
 import { startWork } from "./steady-suite.js";
 import type { SustainedRow } from "./sustained-rows.js";
@@ -52,9 +52,7 @@ async function measureServer(
     const { cpu, p50, p99, calls, duration }: Figures = await (row.pageKeys === undefined
       ? measure()
       : besideLists(bench, cluster, row.pageKeys, measure));
-    const { samples } = results.get(row)!;
-    samples[side] ??= {};
-    addFigures(samples[side], { cpu, p50, p99, calls, duration });
+    addFigures(results.get(row)!, side, { cpu, p50, p99, calls, duration });
     bench.say(`${row.id}: ${side} has served minute ${row.minutes[1]}`);
   });
 }

@@ -1,17 +1,9 @@
 /** Measures what a token costs: the same requests with authentication off and on, in turns on the same cluster. */
 import { connect } from "../../src/client/index.js";
 import { postJson } from "../../test/support/clients/http-post.js";
-import {
-  addFigures,
-  type Bench,
-  fill,
-  interleave,
-  loadOf,
-  measureLoad,
-  startClusters,
-} from "../harness/measure.js";
+import { type Bench, fill, loadOf, measureLoad, measureRow, startClusters } from "../harness/measure.js";
 import type { BenchCluster, Launches } from "../harness/servers.js";
-import { newResult, type RowResult } from "../report/results.js";
+import type { RowResult } from "../report/results.js";
 import { loadKeys, type TokenRow } from "./rows.js";
 
 const auth = { user: "root", password: "secret" };
@@ -24,19 +16,15 @@ export async function measureTokens(
   finished: (row: RowResult) => void,
 ): Promise<void> {
   await using clusters = await startClusters(bench, launches, 1);
-  await interleave(clusters, 1, async (cluster) => {
+  for (const cluster of clusters) {
     await fill(bench, cluster, { keys: loadKeys });
     await addRoot(cluster);
-  });
+  }
   for (const row of rows) {
-    const result = newResult(row);
-    // The first run of each server warms it.
-    await interleave(clusters, bench.options.runs + 1, async (cluster, run) => {
-      const withToken = await shareWithToken(bench, cluster, row.workload);
-      result.samples[cluster.side] ??= {};
-      if (run > 0) addFigures(result.samples[cluster.side]!, { withToken });
+    const measure = async (cluster: BenchCluster) => ({
+      withToken: await shareWithToken(bench, cluster, row.workload),
     });
-    finished(result);
+    finished(await measureRow(bench, clusters, row, measure, { warmUpRuns: 1 }));
   }
 }
 

@@ -1,11 +1,11 @@
 /** Checks after any fault: no acknowledged write is lost, the revision has not gone back, all members agree. */
-import { setTimeout as delay } from "node:timers/promises";
 import { GrpcCode, isClientError, type QuorateClient } from "../../src/client/index.js";
 import { patienceMs } from "../../test/support/patience.js";
+import { retried } from "../../test/support/polling.js";
 import type { ProcessCluster } from "../../test/support/processes/process-cluster.js";
 import type { Acknowledged, Writers } from "../workloads/writers.js";
 
-const pollMs = 50;
+const patience = { timeoutMs: patienceMs, pauseMs: 50 };
 const lettersShown = 60;
 
 /** Runs all checks. Returns the store's revision, which must be at least `floor`. All members must be up. */
@@ -101,8 +101,12 @@ export async function verifyHashes(
   endpoints: readonly string[],
   revision: number,
 ): Promise<number> {
-  const deadline = Date.now() + patienceMs;
-  const hashes = await Promise.all(endpoints.map((endpoint) => hashAt(client, endpoint, revision, deadline)));
+  // A member that lags answers OutOfRange, because the revision is in its future.
+  const lags = (error: unknown): boolean =>
+    isClientError(error, GrpcCode.OutOfRange) || isClientError(error, GrpcCode.Unavailable);
+  const hashAt = (endpoint: string) =>
+    retried(() => client.maintenance.hashKv(revision, { endpoint }), patience, lags);
+  const hashes = (await Promise.all(endpoints.map(hashAt))).map(({ hash }) => hash);
   const [first] = hashes;
   if (hashes.some((hash) => hash !== first)) {
     throw new Error(
@@ -112,21 +116,15 @@ export async function verifyHashes(
   return first!;
 }
 
-async function hashAt(
-  client: QuorateClient,
-  endpoint: string,
-  revision: number,
-  deadline: number,
-): Promise<number> {
-  while (true) {
-    try {
-      const answer = await client.maintenance.hashKv(revision, { endpoint });
-      return answer.hash;
-    } catch (error) {
-      // A member that lags answers OutOfRange, because the revision is in its future.
-      const lags = isClientError(error, GrpcCode.OutOfRange) || isClientError(error, GrpcCode.Unavailable);
-      if (!lags || Date.now() > deadline) throw error;
-      await delay(pollMs);
-    }
-  }
+/** Returns the newest revision, at which all members must have the same data. */
+export async function verifyAgreement(cluster: ProcessCluster): Promise<number> {
+  await using client = cluster.connect();
+  const revision = await verifyRevision(client, 0);
+  await verifyHashes(client, cluster.endpoints, revision);
+  return revision;
+}
+
+export function verifyNoErrors(cluster: ProcessCluster): void {
+  const [first] = cluster.errorLines();
+  if (first !== undefined) throw new Error(`a member logged an error: ${first}`);
 }

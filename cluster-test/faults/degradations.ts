@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { setTimeout as delay } from "node:timers/promises";
 import { TestProcess } from "../../test/support/processes/child-process.js";
 import type { ProcessCluster } from "../../test/support/processes/process-cluster.js";
-import type { Route } from "./network/links.js";
+import type { Links, Route } from "./network/links.js";
 
 export type Heal = () => Promise<void> | void;
 
@@ -49,6 +49,12 @@ export function routesOf(cluster: ProcessCluster, at: number): readonly Route[] 
     [at, other],
     [other, at],
   ]);
+}
+
+/** Delays all data between the members, in each direction. */
+export function delayLinks(cluster: ProcessCluster, links: Links, delayMs: number): () => void {
+  const routes = cluster.endpoints.flatMap((_, at) => routesOf(cluster, at));
+  return links.impose({ routes, cut: false, delayMs, jitterMs: 0, lossRate: 0 });
 }
 
 export interface Rhythm {

@@ -1,11 +1,11 @@
 /** All scenarios in their long form. Short forms of most run in `npm run test:all` (test/cluster-test). */
 
 import { failpointNames } from "../../src/base/etcd/failpoint.js";
-import { buildRelease, findCommit } from "../../test/support/processes/old-release.js";
-import { findProgram } from "../../test/support/processes/server-binary.js";
 import { mountRefusal } from "../../test/support/processes/small-disks.js";
 import { lastRelease } from "../../test/support/releases.js";
 import { type EtcdRelease, etcdOf, etcdReleases, goTool } from "../../test/support/tools/go-tools.js";
+import { required, requirePrograms, skipIf } from "../cluster/prerequisites.js";
+import { releaseOf } from "../cluster/programs.js";
 import { EtcdctlLoad, GoClientLoad, OwnClientLoad } from "../workloads/steady-load.js";
 import { admission } from "./admission/scenario.js";
 import { runAlerts } from "./alerts/run.js";
@@ -73,7 +73,7 @@ const rollingRestart: Scenario = {
   about:
     "all members are restarted one by one under 400 puts a second: no client gets an error, each stop takes 1.5 s at most",
   run: async ({ binary, rounds, log }) => {
-    if (findProgram("go") === undefined) return "go is not in PATH";
+    requirePrograms("go");
     const etcdctl = await goTool("etcdctl");
     return runRollingRestart(binary, {
       rounds: rounds ?? 3,
@@ -123,9 +123,16 @@ const fullDisk: Scenario = {
   name: "full-disk",
   about:
     "a disk of 64 MB is filled, checked and emptied 20 times, with kills: nothing is lost, and all space comes back",
-  run: async ({ binary, rounds, log }) =>
-    (await mountRefusal()) ??
-    runFullDisk(binary, { cycles: rounds ?? 20, diskMib: 64, valueBytes: 256 * 1024, killEvery: 3, log }),
+  run: async ({ binary, rounds, log }) => {
+    skipIf(await mountRefusal());
+    return runFullDisk(binary, {
+      cycles: rounds ?? 20,
+      diskMib: 64,
+      valueBytes: 256 * 1024,
+      killEvery: 3,
+      log,
+    });
+  },
 };
 
 const replaceMany: Scenario = {
@@ -217,10 +224,8 @@ const upgrade: Scenario<JudgedReport> = {
   about:
     "a cluster of an older commit (--from) is upgraded member by member under load: no data lost, no outage",
   run: async ({ binary, rounds, from = lastRelease.commit, log }) => {
-    const commit = findCommit(from);
-    if ("missing" in commit) return commit.missing;
     log(`building ${from}`);
-    const old = await buildRelease(commit.hash);
+    const old = await releaseOf(from);
     const reports: UpgradeReport[] = [];
     for (let round = 0; round < (rounds ?? 2); round++) {
       const report = await runUpgrade(binary, {
@@ -246,8 +251,7 @@ const mixed: Scenario = {
   run: async ({ binary, rounds, log }) => {
     const reports: Record<string, MixedReport> = {};
     for (const release of Object.keys(etcdReleases) as EtcdRelease[]) {
-      const etcd = await etcdOf(release);
-      if ("missing" in etcd) return etcd.missing;
+      const etcd = required(await etcdOf(release));
       for (let round = 0; round < (rounds ?? 1); round++) {
         log(`etcd ${release}`);
         reports[`${release} ${round}`] = await runMixed(binary, {
@@ -271,8 +275,7 @@ const takeover: Scenario = {
   about:
     "one command moves an etcd with 100,000 keys, or 500 MB, to quorate and back under load: no event is lost, no lease ends",
   run: async ({ binary, log }) => {
-    const etcd = await etcdOf("3.7");
-    if ("missing" in etcd) return etcd.missing;
+    const etcd = required(await etcdOf("3.7"));
     const reports: Record<string, readonly TakeoverReport[]> = {};
     for (const guards of ["simple", "jwt"] as const) {
       log(`with certificates, users and ${guards} tokens`);
@@ -297,8 +300,7 @@ const takeoverLarge: Scenario = {
   about:
     "as takeover, with so many GB as rounds (default: 2), and the command is interrupted; before that, etcd replaces etcd, for comparison",
   run: async ({ binary, rounds = 2, log }) => {
-    const etcd = await etcdOf("3.7");
-    if ("missing" in etcd) return etcd.missing;
+    const etcd = required(await etcdOf("3.7"));
     const load = { keys: 6_700 * rounds, valueBytes: 150_000, leases: 10, putsPerSecond: 50 };
     const options = { etcd, isInterrupted: true, ...load, log };
     const [theirs, ours] = await runTakeover(binary, { ...options, route: ["etcd", "quorate"] });
@@ -321,8 +323,7 @@ const alerts: Scenario = {
   about:
     "Prometheus with etcd's alerts and ours: none in a healthy cluster, and each when its cause is there",
   run: async ({ binary, log }) => {
-    if (findProgram("go") === undefined) return "go is not in PATH";
-    if (findProgram("cc") === undefined) return "cc is not in PATH";
+    requirePrograms("go", "cc");
     log("building Prometheus, which takes minutes the first time");
     return runAlerts(binary, { log });
   },

@@ -4,6 +4,7 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { airlockKey, parseAirlock } from "../../src/extensions/reboots/rules/semaphore.js";
+import { deferred } from "../../test/support/cleanup.js";
 import { rebootOnce } from "../../test/support/clients/fleet-lock-client.js";
 import { ProcessCluster } from "../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../test/support/processes/server-binary.js";
@@ -37,8 +38,9 @@ const requestTimeoutMs = 5_000;
 
 export async function runReboots(binary: ServerBinary, options: RebootOptions): Promise<RebootReport> {
   const extraArgs = [`--fleetlock-groups=${group}=${options.slots}`];
-  const cluster = await ProcessCluster.start(binary, { count: 3, extraArgs });
+  await using cluster = await ProcessCluster.start(binary, { count: 3, extraArgs });
   const done = new AbortController();
+  await using _ = deferred(() => done.abort());
   let awayNow = 0;
   let awayMax = 0;
   let reboots = 0;
@@ -58,26 +60,21 @@ export async function runReboots(binary: ServerBinary, options: RebootOptions): 
     for (let round = 0; round < options.rounds; round++) failures += await rebootOnce(own, reboot);
     return failures;
   };
-  try {
-    const killing = killOneByOne(cluster, options.killEveryMs, done.signal);
-    const names = Array.from({ length: options.machines }, (_, at) => `machine-${at + 1}`);
-    const fleet = Promise.all(names.map(machine));
-    // Killing ends only after the fleet, unless a member does not come back.
-    const first = Promise.race([fleet, killing.then(() => fleet)]);
-    const failures = await within(options.timeoutMs, "turn of every machine", first);
-    done.abort();
-    const kills = await killing;
-    await using client = cluster.connect();
-    const { kvs } = await client.kv.get(airlockKey(group));
-    const { holders } = parseAirlock(airlockKey(group), Buffer.from(kvs[0]!.value).toString());
-    if (holders.length > 0)
-      throw new Error(`these machines are back and still hold a slot: ${holders.join(", ")}`);
-    if (awayMax > options.slots) throw new Error(`${awayMax} machines were away at once`);
-    return { reboots, kills, awayMax, failures: failures.reduce((sum, count) => sum + count, 0) };
-  } finally {
-    done.abort();
-    await cluster.destroy();
-  }
+  const killing = killOneByOne(cluster, options.killEveryMs, done.signal);
+  const names = Array.from({ length: options.machines }, (_, at) => `machine-${at + 1}`);
+  const fleet = Promise.all(names.map(machine));
+  // Killing ends only after the fleet, unless a member does not come back.
+  const first = Promise.race([fleet, killing.then(() => fleet)]);
+  const failures = await within(options.timeoutMs, "turn of every machine", first);
+  done.abort();
+  const kills = await killing;
+  await using client = cluster.connect();
+  const { kvs } = await client.kv.get(airlockKey(group));
+  const { holders } = parseAirlock(airlockKey(group), Buffer.from(kvs[0]!.value).toString());
+  if (holders.length > 0)
+    throw new Error(`these machines are back and still hold a slot: ${holders.join(", ")}`);
+  if (awayMax > options.slots) throw new Error(`${awayMax} machines were away at once`);
+  return { reboots, kills, awayMax, failures: failures.reduce((sum, count) => sum + count, 0) };
 }
 
 /** Kills one member after the other, and returns how many when `done` is aborted. */

@@ -1,4 +1,6 @@
 /** Runs scenarios one after the other, and prints a verdict for each. */
+
+import { CannotRun } from "../cluster/prerequisites.js";
 import { type JudgedReport, requireJudged } from "./judged.js";
 import type { Scenario, ScenarioContext } from "./scenario.js";
 
@@ -14,14 +16,14 @@ export async function runAll(
     const seconds = (): string => `${((performance.now() - startedMs) / 1_000).toFixed(1)} s`;
     try {
       const report = await run({ ...context, log: (line) => print(`  ${name}: ${line}`) });
-      if (typeof report === "string") {
-        skipped++;
-        print(`skip ${name}: ${report}`);
-        continue;
-      }
       if (isJudged(report)) requireJudged(report.judged);
       print(`ok   ${name} (${seconds()}) ${JSON.stringify(report)}`);
     } catch (error) {
+      if (error instanceof CannotRun) {
+        skipped++;
+        print(`skip ${name}: ${error.message}`);
+        continue;
+      }
       failed++;
       print(`FAIL ${name} (${seconds()})`, error);
     }

@@ -44,6 +44,6 @@ export interface Scenario<Report extends object = object> {
   readonly name: string;
   /** What happens in the scenario, and what is checked. */
   readonly about: string;
-  /** Returns a report, which is printed as JSON. A string is the reason why the scenario cannot run here. */
-  readonly run: (context: ScenarioContext) => Promise<Report | string>;
+  /** Returns a report, which is printed as JSON. Throws CannotRun if the host lacks what the scenario needs. */
+  readonly run: (context: ScenarioContext) => Promise<Report>;
 }

@@ -5,6 +5,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { type QuorateClient, QuorateClientError } from "../../src/client/index.js";
 import type { Access } from "../../test/support/clients/access.js";
+import { retried } from "../../test/support/polling.js";
 import type { HistorySink } from "../reports/history-file.js";
 import { Timeline } from "../reports/timeline.js";
 import { type Breach, connectTo, recoveryMsMax, type Timed, type Workload } from "./workload.js";
@@ -147,14 +148,7 @@ export class Chapters {
 }
 
 /** Repeats a call while the cluster is out of order. */
-export async function untilAnswered<Answer>(call: () => Promise<Answer>): Promise<Answer> {
-  const deadline = performance.now() + recoveryMsMax;
-  while (true) {
-    try {
-      return await call();
-    } catch (error) {
-      if (!(error instanceof QuorateClientError) || performance.now() > deadline) throw error;
-      await delay(retryMs);
-    }
-  }
+export function untilAnswered<Answer>(call: () => Promise<Answer>): Promise<Answer> {
+  const patience = { timeoutMs: recoveryMsMax, pauseMs: retryMs };
+  return retried(call, patience, (error) => error instanceof QuorateClientError);
 }

@@ -18,7 +18,7 @@ const retryMs = 200;
 /** The operator. Its password stays the same, because the other faults need its requests. */
 const root = { user: "root", password: "root" };
 
-export class Users {
+export class Users implements AsyncDisposable {
   private readonly passwords = new Map<string, string>();
   private changes = 0;
 
@@ -91,7 +91,7 @@ export class Users {
     await rename(next, this.keyFile);
   }
 
-  async remove(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     await this.directory.remove();
   }
 

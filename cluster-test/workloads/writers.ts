@@ -5,6 +5,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { connect, type QuorateClient } from "../../src/client/index.js";
 import type { Access } from "../../test/support/clients/access.js";
+import { timeOf } from "../../test/support/time-of.js";
 import { patienceMs, within } from "../../test/support/within.js";
 import { loadRestMs } from "../clients/rest.js";
 
@@ -30,7 +31,7 @@ export interface WritersOptions {
   readonly putMs?: number;
 }
 
-export class Writers {
+export class Writers implements AsyncDisposable {
   readonly acknowledged: TimedPut[] = [];
   /** Puts without an answer: they may have been applied or not. */
   unknown = 0;
@@ -63,6 +64,13 @@ export class Writers {
     return within(patienceMs(more), `${more} puts acknowledged`, done);
   }
 
+  /** The puts a second that are acknowledged until `work` ends. */
+  async rateDuring(work: Promise<unknown>): Promise<number> {
+    const before = this.acknowledged.length;
+    const tookMs = await timeOf(() => work);
+    return Math.round((1_000 * (this.acknowledged.length - before)) / tookMs);
+  }
+
   /** Holds back new puts until `resume`. Puts under way continue. */
   pause(): void {
     if (this.gate !== undefined || this.stopped) return;
@@ -83,6 +91,10 @@ export class Writers {
     this.resume();
     await Promise.all(this.loops);
     await Promise.all(this.clients.map((client) => client.close()));
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
   }
 
   private async write(client: QuorateClient, writer: number): Promise<void> {

@@ -114,8 +114,7 @@ describe("the floor", () => {
   });
 
   test("answers a put at each member, but only when a majority has it", async () => {
-    const directory = await makeTempDir("floor");
-    await using _ = { [Symbol.asyncDispose]: directory.remove };
+    await using directory = await makeTempDir("floor");
     const settings = { members: 3, security: "mutual-tls", under: directory.path } as const;
     await using cluster = await startBenchCluster("floor", await floorLaunch(directory.path), settings);
     const { processes } = cluster;
@@ -132,40 +131,35 @@ describe("the floor", () => {
 });
 
 test("a host without a slow disk gives the reason", async () => {
-  const directory = await makeTempDir("disk");
-  await using _ = { [Symbol.asyncDispose]: directory.remove };
+  await using directory = await makeTempDir("disk");
   expect(await mountSlowDisk("false", directory.path, 1)).toEqual({
     missing: expect.stringContaining("FUSE"),
   });
 });
 
 longTest("the generator sends each turn's share of the rate, and counts none of the warm-up", async () => {
-  const directory = await makeTempDir("turns");
-  await using _ = { [Symbol.asyncDispose]: directory.remove };
+  await using directory = await makeTempDir("turns");
   const settings = { members: 3, under: directory.path };
   await using cluster = await startBenchCluster("floor", await floorLaunch(directory.path), settings);
   const load = loadOf(parseOptions([], directory.path), { connections: 3, rate: 50 });
-  const turns = await startTurns(await buildGenerator(), cluster.endpoints, load, {
+  await using turns = await startTurns(await buildGenerator(), cluster.endpoints, load, {
     turnMs: 200,
     warmUpMs: 1_000,
   });
-  await using _turns = { [Symbol.asyncDispose]: turns.stop };
   for (let done = 0; done < 2; done++) expect((await turns.turn()).latencies).toHaveLength(10);
   await cluster.processes.killAll();
   await expect(turns.turn()).rejects.toThrow("the load generator failed");
 });
 
 longTest("each turn of a flood counts only its own calls", async () => {
-  const directory = await makeTempDir("turns");
-  await using _ = { [Symbol.asyncDispose]: directory.remove };
+  await using directory = await makeTempDir("turns");
   const settings = { members: 1, under: directory.path };
   await using cluster = await startBenchCluster("ours", plainLaunch(requireOurBinary()), settings);
   await using client = cluster.processes.connect();
   const revision = async () => Number((await client.kv.put("clock", "")).header!.revision);
   for (const [workload, callsOfPut] of Object.entries({ put: 1, watch: 6 })) {
     const load = loadOf(parseOptions([], directory.path), { workload, clients: 4, streams: 2, watches: 3 });
-    const flood = await startTurns(await buildGenerator(), cluster.endpoints, load, { turnMs: 200 });
-    await using _flood = { [Symbol.asyncDispose]: flood.stop };
+    await using flood = await startTurns(await buildGenerator(), cluster.endpoints, load, { turnMs: 200 });
     for (let done = 0; done < 2; done++) {
       const before = await revision();
       const { latencies, seconds } = await flood.turn();

@@ -8,8 +8,9 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { connect } from "../../../src/client/index.js";
 import { snapshotStatus } from "../../../src/storage/etcd/snapshot-status.js";
+import { deferred } from "../../../test/support/cleanup.js";
 import { runToEnd } from "../../../test/support/processes/child-process.js";
-import { advertisedPeerUrl, type MemberPlan, startMember } from "../../../test/support/processes/cluster.js";
+import { type MemberPlan, restoreFlagsOf, startMember } from "../../../test/support/processes/cluster.js";
 import { repositoryRoot } from "../../../test/support/processes/server-binary.js";
 import { differenceOf, keysAt } from "../../checkers/key-lines.js";
 import { callMs, unlessRefused } from "./calls.js";
@@ -82,30 +83,18 @@ async function restoredKeys(
   revision: number,
   { cluster, binary }: Field,
 ): Promise<readonly string[]> {
-  const peerUrl = advertisedPeerUrl(plan);
-  const args = ["snapshot", "restore", file, "--data-dir", plan.dataDir, "--name", plan.name];
-  const initialCluster = [
-    "--initial-cluster",
-    `${plan.name}=${peerUrl}`,
-    "--initial-advertise-peer-urls",
-    peerUrl,
-  ];
+  const args = ["snapshot", "restore", file, ...restoreFlagsOf(plan)];
   const options = { timeoutMs: restoreMs };
   // A build with planted bugs has no tools.
   const program = join(repositoryRoot, "bin/etcdutl");
-  const { code, stderr } = await runToEnd(program, [...args, ...initialCluster], options);
+  const { code, stderr } = await runToEnd(program, args, options);
   if (code !== 0) throw new Error(`the snapshot could not be restored: ${stderr}`);
-  const restored = startMember(binary, plan, { members: [plan], extraArgs: [] });
-  try {
-    await restored.healthy(restoreMs);
-    const { auth } = cluster.access;
-    // On a busy machine, the member may answer late.
-    const timeouts = { dialMs: restoreMs, callMs: restoreMs };
-    await using client = connect({ endpoints: [restored.endpoint], timeouts, ...(auth && { auth }) });
-    return await keysAt(client, revision, { serializable: false });
-  } finally {
-    await restored.process.kill();
-    await rm(plan.dataDir, { recursive: true });
-    await rm(file);
-  }
+  await using _files = deferred(() => Promise.all([rm(plan.dataDir, { recursive: true }), rm(file)]));
+  await using restored = startMember(binary, plan, { members: [plan], extraArgs: [] });
+  await restored.healthy(restoreMs);
+  const { auth } = cluster.access;
+  // On a busy machine, the member may answer late.
+  const timeouts = { dialMs: restoreMs, callMs: restoreMs };
+  await using client = connect({ endpoints: [restored.endpoint], timeouts, ...(auth && { auth }) });
+  return await keysAt(client, revision, { serializable: false });
 }

@@ -1,7 +1,6 @@
 /** Runs a drawn case (test/support/admission) on three members with TLS and a quarter of a core each. */
 import { setTimeout as delay } from "node:timers/promises";
-import { createSecureContext } from "node:tls";
-import { connect, type QuorateClient } from "../../../src/client/index.js";
+import type { QuorateClient } from "../../../src/client/index.js";
 import { rangeRequest } from "../../../src/client/services/operation.js";
 import {
   LeaseGrantRequest,
@@ -22,10 +21,9 @@ import {
 } from "../../../test/support/admission/run-case.js";
 import { patienceMs } from "../../../test/support/patience.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
-import { type RelayedCluster, startBehindRelays } from "../../cluster/relayed-cluster.js";
-import { delaySyncs, type Heal, routesOf } from "../../faults/degradations.js";
-import { PlainConnection, type Target } from "../overload/connections.js";
-import { CpuLimits } from "../overload/cpu-limits.js";
+import { PlainConnection } from "../../clients/plain-connection.js";
+import { Testbed } from "../../cluster/testbed.js";
+import { delayLinks, delaySyncs, type Heal } from "../../faults/degradations.js";
 import { sendPut } from "../overload/requests.js";
 
 const cpuPercent = 25;
@@ -55,24 +53,15 @@ export async function runOnProcesses(
   server: { readonly binary: ServerBinary; readonly flags: readonly string[] },
   capacities: readonly number[] | undefined,
 ): Promise<Seen> {
-  const relayed = await startBehindRelays(server.binary, {
-    count: 3,
-    tls: "renewable",
-    extraArgs: server.flags,
-  });
-  const real = new RealCase(loadCase, relayed);
-  try {
-    await real.prepare(capacities);
-    return await runCase(loadCase, real);
-  } finally {
-    await real.destroy();
-  }
+  const options = { count: 3, tls: "renewable", hasRelays: true, extraArgs: server.flags } as const;
+  await using testbed = await Testbed.start(server.binary, options);
+  await using real = new RealCase(loadCase, testbed);
+  await real.prepare(capacities);
+  return await runCase(loadCase, real);
 }
 
-class RealCase implements CaseCluster {
-  private readonly limits = new CpuLimits();
+class RealCase implements CaseCluster, AsyncDisposable {
   private readonly operator: QuorateClient;
-  private readonly targets: readonly Target[];
   private readonly connections: readonly (readonly PlainConnection[])[];
   private readonly holders: readonly PlainConnection[];
   private capacities: readonly number[] = [];
@@ -82,28 +71,24 @@ class RealCase implements CaseCluster {
 
   constructor(
     private readonly loadCase: LoadCase,
-    private readonly relayed: RelayedCluster,
+    private readonly testbed: Testbed,
   ) {
-    const { certificates, endpoints } = relayed.cluster;
-    const tls = certificates!.forUser("root");
-    const secureContext = createSecureContext({ ca: tls.caPem, cert: tls.certPem, key: tls.keyPem });
-    this.targets = certificates!.members.map(({ clientPort }) => ({ port: clientPort, secureContext }));
-    this.operator = connect({ endpoints, tls, timeouts: { callMs: patienceMs } });
+    const targets = testbed.targets();
+    this.operator = testbed.connectAsRoot();
     this.connections = loadCase.clients.map(({ members }) =>
-      members.map((at) => new PlainConnection(this.targets[at]!)),
+      members.map((at) => new PlainConnection(targets[at]!)),
     );
-    this.holders = this.targets.map((target) => new PlainConnection(target));
+    this.holders = targets.map((target) => new PlainConnection(target));
   }
 
   async prepare(capacities: readonly number[] | undefined): Promise<void> {
-    const { cluster } = this.relayed;
-    await cluster.makeLeader(0);
+    await this.testbed.cluster.makeLeader(0);
     await Promise.all(Array.from({ length: listedKeys }, (_, at) => this.operator.kv.put(`read/${at}`, "v")));
     for (const connection of [...this.connections.flat(), ...this.holders]) await connection.open();
-    for (const at of this.targets.keys()) await this.limits.add(cluster.process(at).pid!);
+    await this.testbed.addCpuLimits();
     // The first round warms the members up. Each run has both, so that all are equally warm.
     await this.measure();
-    await this.limits.set(cpuPercent);
+    await this.testbed.limitCpu(cpuPercent);
     const measured = await this.measure();
     this.capacities = capacities ?? measured;
     for (const [lease, holder] of this.holders.entries()) {
@@ -112,15 +97,10 @@ class RealCase implements CaseCluster {
     }
   }
 
-  async destroy(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     for (const connection of [...this.connections.flat(), ...this.holders]) connection.close();
-    try {
-      for (const heal of await this.imposed) await heal();
-    } finally {
-      await this.operator.close();
-      await this.relayed.cluster.destroy();
-      await this.limits.remove();
-    }
+    await this.operator.close();
+    for (const heal of await this.imposed) await heal();
   }
 
   capacityOf(client: number): number {
@@ -136,14 +116,13 @@ class RealCase implements CaseCluster {
   }
 
   impose({ cpuSlowdown, syncMs, disksOf, distanceMs }: Conditions): void {
-    const { cluster, links } = this.relayed;
+    const { cluster, links } = this.testbed;
     this.imposed = this.imposed.then(async (heals) => {
       for (const heal of heals) await heal();
-      await this.limits.set(cpuPercent / cpuSlowdown);
-      const routes = [...this.targets.keys()].flatMap((at) => routesOf(cluster, at));
+      await this.testbed.limitCpu(cpuPercent / cpuSlowdown);
       const slowed = syncMs > usualConditions.syncMs ? disksOf : [];
       return [
-        links.impose({ routes, cut: false, delayMs: distanceMs, jitterMs: 0, lossRate: 0 }),
+        delayLinks(cluster, links, distanceMs),
         ...(await Promise.all(slowed.map((at) => delaySyncs(cluster, at, syncMs)))),
       ];
     });

@@ -9,10 +9,11 @@ import {
   verdictOf,
 } from "../../../test/support/admission/verdict.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
-import { serverOf } from "../../cluster/programs.js";
+import { cpuLimitRefusal } from "../../cluster/cpu-limits.js";
+import { skipIf } from "../../cluster/prerequisites.js";
+import { serversOf } from "../../cluster/programs.js";
 import { straceRefusal } from "../../faults/degradations.js";
 import type { JudgedReport } from "../judged.js";
-import { cpuLimitRefusal } from "../overload/cpu-limits.js";
 import type { Scenario, ScenarioContext } from "../scenario.js";
 import { canRun, runOnProcesses } from "./real-case.js";
 
@@ -26,16 +27,10 @@ export const admission: Scenario<JudgedReport> = {
   about: "under drawn loads, no client does worse with admission control than without it",
   async run(context) {
     const { seed = 1, rounds = usualRounds, programs = ["release", "etcd"] } = context;
-    const refusal = straceRefusal() ?? (await cpuLimitRefusal());
-    if (refusal !== undefined) return refusal;
+    skipIf(straceRefusal() ?? (await cpuLimitRefusal()));
     const cases: LoadCase[] = [];
     for (let next = seed; cases.length < rounds; next++) cases.push(...[loadCaseOf(next)].filter(canRun));
-    const controls = new Map<string, ServerBinary>();
-    for (const program of programs) {
-      const server = await serverOf(program, context.binary);
-      if ("missing" in server) return server.missing;
-      controls.set(program, server);
-    }
+    const controls = await serversOf(programs, context.binary);
     const seeds: Record<Verdict["kind"], number[]> = { harmless: [], chance: [], limit: [], harmed: [] };
     for (const loadCase of cases) seeds[(await judge(loadCase, controls, context)).kind].push(loadCase.seed);
     if (seeds.harmed.length > 0)

@@ -26,7 +26,7 @@ const startMsMax = 60_000;
 const pollMs = 250;
 const stopMsMax = 5_000;
 
-export class Prometheus {
+export class Prometheus implements AsyncDisposable {
   private constructor(
     private readonly process: TestProcess,
     private readonly directory: TempDir,
@@ -82,7 +82,7 @@ export class Prometheus {
     );
   }
 
-  async stop(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     await this.process.stop(stopMsMax);
     await this.directory.remove();
   }
@@ -96,7 +96,7 @@ export class Prometheus {
       );
       if (isReady) return;
       if (!this.process.running || Date.now() > deadline) {
-        await this.stop();
+        await this[Symbol.asyncDispose]();
         throw new Error(`Prometheus does not start:\n${this.process.stderr.tail(20)}`);
       }
       await delay(pollMs);

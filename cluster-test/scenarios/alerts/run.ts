@@ -4,6 +4,7 @@
  */
 import { availableParallelism, loadavg } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
+import { deferred } from "../../../test/support/cleanup.js";
 import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { FaultEnvironment } from "../../cluster/fault-environment.js";
@@ -32,7 +33,7 @@ export async function runAlerts(
 ): Promise<AlertsReport> {
   const alerts = [...(await etcdAlerts()), ...(await ownAlerts(job))];
   let environment: FaultEnvironment | undefined;
-  const cluster = await ProcessCluster.start(binary, {
+  await using cluster = await ProcessCluster.start(binary, {
     count: 3,
     extraArgs: ["--initial-cluster-state=auto", "--metrics=extensive", `--quota-backend-bytes=${quotaBytes}`],
     environment: async (plan) => {
@@ -41,49 +42,42 @@ export async function runAlerts(
     },
     behindRelays: true,
   });
-  let standby: ProcessCluster | undefined;
-  let endLoad: (() => Promise<void>) | undefined;
-  let prometheus: Prometheus | undefined;
   const faults: string[] = [];
   const note = (fault: string): void => {
     log(fault);
     faults.push(fault);
   };
-  try {
-    endLoad = await startLoad(cluster.connect(), { storeBytes: quotaBytes / 3 });
-    const extraArgs = [`--standby-of=${cluster.urls.join()}`, `--quota-backend-bytes=${quotaBytes}`];
-    standby = await ProcessCluster.start(binary, { count: 1, extraArgs, isStandby: true });
-    prometheus = await Prometheus.start(job, { sites: [cluster.endpoints, standby.endpoints], alerts });
-    const wrong = await firedWithin(prometheus, healthyMs, () => false);
-    // On a machine with much other work, requests are slow indeed.
-    if (loadavg()[0]! > availableParallelism() && wrong.delete(slowRequests))
-      log(`the machine is busy, so ${slowRequests} may fire`);
-    if (wrong.size > 0) note(`in a healthy cluster: ${[...wrong].join()}`);
-    const seconds: Record<string, number> = {};
-    for (const cause of causes) {
-      const startedMs = performance.now();
-      const end = await cause.begin({ cluster, environment: environment!, standby });
-      const fired = await firedWithin(prometheus, causeMsMax, (seen) =>
-        cause.alerts.every((name) => seen.has(name)),
-      );
-      const missing = cause.alerts.filter((name) => !fired.has(name));
-      if (missing.length > 0) note(`${cause.name} did not lead to ${missing.join()}`);
-      seconds[cause.name] = Math.round((performance.now() - startedMs) / 1_000);
-      log(`${cause.name}: ${[...fired].join()}`);
-      await end();
-      const lasting = await lastingAfter(prometheus, cause);
-      if (lasting.length > 0) note(`${cause.name} is over, but not ${lasting.join()}`);
-    }
-    if (faults.length > 0) throw new Error(faults.join("\n"));
-    const seen = new Set(causes.flatMap((cause) => cause.alerts));
-    const names = alerts.map(({ alert, labels }) => `${alert} ${labels.severity}`);
-    return { seconds, unseen: names.filter((name) => !seen.has(name)) };
-  } finally {
-    await prometheus?.stop();
-    await endLoad?.();
-    await standby?.destroy();
-    await cluster.destroy();
+  await using _load = deferred(await startLoad(cluster.connect(), { storeBytes: quotaBytes / 3 }));
+  const extraArgs = [`--standby-of=${cluster.urls.join()}`, `--quota-backend-bytes=${quotaBytes}`];
+  await using standby = await ProcessCluster.start(binary, { count: 1, extraArgs, isStandby: true });
+  await using prometheus = await Prometheus.start(job, {
+    sites: [cluster.endpoints, standby.endpoints],
+    alerts,
+  });
+  const wrong = await firedWithin(prometheus, healthyMs, () => false);
+  // On a machine with much other work, requests are slow indeed.
+  if (loadavg()[0]! > availableParallelism() && wrong.delete(slowRequests))
+    log(`the machine is busy, so ${slowRequests} may fire`);
+  if (wrong.size > 0) note(`in a healthy cluster: ${[...wrong].join()}`);
+  const seconds: Record<string, number> = {};
+  for (const cause of causes) {
+    const startedMs = performance.now();
+    const end = await cause.begin({ cluster, environment: environment!, standby });
+    const fired = await firedWithin(prometheus, causeMsMax, (seen) =>
+      cause.alerts.every((name) => seen.has(name)),
+    );
+    const missing = cause.alerts.filter((name) => !fired.has(name));
+    if (missing.length > 0) note(`${cause.name} did not lead to ${missing.join()}`);
+    seconds[cause.name] = Math.round((performance.now() - startedMs) / 1_000);
+    log(`${cause.name}: ${[...fired].join()}`);
+    await end();
+    const lasting = await lastingAfter(prometheus, cause);
+    if (lasting.length > 0) note(`${cause.name} is over, but not ${lasting.join()}`);
   }
+  if (faults.length > 0) throw new Error(faults.join("\n"));
+  const seen = new Set(causes.flatMap((cause) => cause.alerts));
+  const names = alerts.map(({ alert, labels }) => `${alert} ${labels.severity}`);
+  return { seconds, unseen: names.filter((name) => !seen.has(name)) };
 }
 
 /** The alerts that fire until `isEnough`, or for so long. */

@@ -6,7 +6,7 @@ import { type Random, seededRandom } from "../../../src/base/prng.js";
 import { nameResolutionMs } from "../../../src/extensions/backups/storage/backup-files.js";
 import { MemoryBucket } from "../../../test/support/network/memory-bucket.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
-import { startBehindRelays } from "../../cluster/relayed-cluster.js";
+import { Testbed } from "../../cluster/testbed.js";
 import { Writers } from "../../workloads/writers.js";
 import type { Scenario } from "../scenario.js";
 import { archived, drawVictim, faults, type Site } from "./faults.js";
@@ -56,10 +56,16 @@ export async function runBackupTimes(
     "--backup-keep=1",
     `--backup-max-age=${keptMs}ms`,
   ];
-  const relayed = await startBehindRelays(binary, { count: 3, extraArgs }, bucket.env);
-  const { rounds, model } = await runRounds({ ...relayed, bucket }, options).finally(() =>
-    relayed.cluster.destroy(),
-  );
+  await using testbed = await Testbed.start(binary, {
+    count: 3,
+    extraArgs,
+    hasRelays: true,
+    env: bucket.env,
+  });
+  const { cluster, links } = testbed;
+  const { rounds, model } = await runRounds({ cluster, links, bucket }, options);
+  // Its members would change the bucket.
+  await cluster.killAll();
   const counts = { exact: 0, rough: 0, expired: 0, gap: 0 };
   for (const { objects, keptSinceMs, timesMs } of rounds) {
     bucket.objects = new Map(objects);

@@ -3,20 +3,16 @@
  * moment is restored in each way: from `snapshot save`, and from the directory by revision and by time. What is restored must
  * have the same keys and history as the cluster had then.
  */
-import { readdir, rm } from "node:fs/promises";
+import { readdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { connect, type QuorateClient } from "../../../src/client/index.js";
+import { poll } from "../../../test/support/polling.js";
 import { runToEnd } from "../../../test/support/processes/child-process.js";
-import {
-  type ClusterPlan,
-  clientEndpoint,
-  type MemberPlan,
-  planCluster,
-  type RunningMember,
-  startMember,
-} from "../../../test/support/processes/cluster.js";
+import { planCluster, restoreFlagsOf, startMember } from "../../../test/support/processes/cluster.js";
+import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
+import { makeTempDir } from "../../../test/support/temp-dir.js";
 import { Writers } from "../../workloads/writers.js";
 
 export interface BackupOptions {
@@ -50,37 +46,37 @@ const pollMs = 200;
 const quietMs = 400;
 
 export async function runBackups(binary: ServerBinary, options: BackupOptions): Promise<BackupReport> {
-  const plan = await planCluster(members + 1);
-  const run = new BackupRun(binary, plan, options);
-  try {
-    return await run.run();
-  } finally {
-    await run.destroy();
-  }
+  await using temporary = await makeTempDir("backups");
+  const directory = join(temporary.path, "backups");
+  await using cluster = await ProcessCluster.start(binary, {
+    count: members,
+    extraArgs: [
+      ...["--backup-dir", directory, "--backup-interval", options.interval, "--backup-keep", "100"],
+      // The log on disk is cut often, so that a restarted member must have archived it before.
+      ...["--snapshot-count", "500", "--snapshot-catchup-entries", "100"],
+    ],
+  });
+  await using run = new BackupRun(binary, cluster, directory, options);
+  return await run.run();
 }
 
-class BackupRun {
-  private readonly running: RunningMember[] = [];
-  private readonly directory: string;
+class BackupRun implements AsyncDisposable {
   private readonly client: QuorateClient;
   private readonly writers: Writers;
   private restores = 0;
 
   constructor(
     private readonly binary: ServerBinary,
-    private readonly plan: ClusterPlan,
+    private readonly cluster: ProcessCluster,
+    private readonly directory: string,
     private readonly options: BackupOptions,
   ) {
-    const endpoints = plan.members.slice(0, members).map(clientEndpoint);
-    this.directory = join(plan.directory.path, "backups");
-    for (let at = 0; at < members; at++) this.running.push(this.start(at));
-    this.client = connect({ endpoints });
-    this.writers = new Writers({ endpoints }, { count: options.writers, valueBytes: 256 });
+    this.client = connect(cluster.access);
+    this.writers = new Writers(cluster.access, { count: options.writers, valueBytes: 256 });
   }
 
   async run(): Promise<BackupReport> {
     const { rounds, putsBetween, log } = this.options;
-    await Promise.all(this.running.map((member) => member.healthy()));
     await this.firstBackup();
     for (let round = 0; round < rounds; round++) {
       await this.client.leases.grant(3_000, { id: BigInt(round + 1) });
@@ -88,10 +84,10 @@ class BackupRun {
       const moment = await this.moment();
       await this.writers.acknowledge(putsBetween);
       const victim = round % members;
-      await this.running[victim]!.process.kill();
+      await this.cluster.kill(victim);
       await this.writers.acknowledge(putsBetween);
-      this.running[victim] = this.start(victim);
-      await this.running[victim]!.healthy();
+      this.cluster.restart(victim);
+      await this.cluster.healthy(victim);
       await this.compareAll(moment);
       log(`revision ${moment.revision} was restored in each way, ${this.writers.acknowledged.length} puts`);
     }
@@ -103,31 +99,14 @@ class BackupRun {
     };
   }
 
-  async destroy(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     await this.writers.stop();
     await this.client.close();
-    await Promise.all(this.running.map(({ process }) => process.kill()));
-    await this.plan.directory.remove();
-  }
-
-  private start(at: number): RunningMember {
-    const { interval } = this.options;
-    return startMember(this.binary, this.plan.members[at]!, {
-      members: this.plan.members.slice(0, members),
-      extraArgs: [
-        ...["--backup-dir", this.directory, "--backup-interval", interval, "--backup-keep", "100"],
-        // The log on disk is cut often, so that a restarted member must have archived it before.
-        ...["--snapshot-count", "500", "--snapshot-catchup-entries", "100"],
-      ],
-    });
   }
 
   private async firstBackup(): Promise<void> {
-    const deadline = Date.now() + waitMsMax;
-    while (((await this.client.maintenance.status()).backup?.ageSeconds ?? -1n) < 0n) {
-      if (Date.now() > deadline) throw new Error("the cluster has saved no backup");
-      await delay(pollMs);
-    }
+    const hasOne = async () => ((await this.client.maintenance.status()).backup?.ageSeconds ?? -1n) >= 0n;
+    await poll(hasOne, { timeoutMs: waitMsMax, pauseMs: pollMs }, () => "the cluster has saved no backup");
   }
 
   private async moment(): Promise<Moment> {
@@ -144,9 +123,8 @@ class BackupRun {
   }
 
   private async compareAll(moment: Moment): Promise<void> {
-    const file = join(this.plan.directory.path, "saved.db");
-    const endpoint = clientEndpoint(this.plan.members[0]!);
-    await this.command("etcdctl", "--endpoints", endpoint, "snapshot", "save", file);
+    const file = join(dirname(this.directory), "saved.db");
+    await this.command("etcdctl", "--endpoints", this.cluster.endpoint(0), "snapshot", "save", file);
     await this.compare(moment, { isExact: false }, file);
     await this.compare(moment, { isExact: false }, this.directory);
     const revision = String(moment.revision);
@@ -161,24 +139,20 @@ class BackupRun {
     { isExact }: { readonly isExact: boolean },
     ...source: readonly string[]
   ): Promise<void> {
-    const plan = this.plan.members[members]!;
+    await using spare = await planCluster(1);
+    const plan = spare.members[0]!;
     await this.command("etcdutl", "snapshot", "restore", ...source, ...restoreFlagsOf(plan));
-    const restored = startMember(this.binary, plan, { members: [plan], extraArgs: [] });
-    try {
-      await restored.healthy();
-      await using client = connect({ endpoints: [restored.endpoint] });
-      const { hash, header } = await client.maintenance.hashKv(moment.revision);
-      const found = { hash, revision: header!.revision, leases: await leasesOf(client) };
-      const isSame = found.revision === moment.revision && found.leases === moment.leases;
-      if (hash !== moment.hash || (isExact && !isSame)) {
-        const states = JSON.stringify([moment, found], (_key, value) =>
-          typeof value === "bigint" ? String(value) : value,
-        );
-        throw new Error(`the state restored from ${source.join(" ")} is another one: ${states}`);
-      }
-    } finally {
-      await restored.process.kill();
-      await rm(plan.dataDir, { recursive: true, force: true });
+    await using restored = startMember(this.binary, plan, { members: [plan], extraArgs: [] });
+    await restored.healthy();
+    await using client = connect({ endpoints: [restored.endpoint] });
+    const { hash, header } = await client.maintenance.hashKv(moment.revision);
+    const found = { hash, revision: header!.revision, leases: await leasesOf(client) };
+    const isSame = found.revision === moment.revision && found.leases === moment.leases;
+    if (hash !== moment.hash || (isExact && !isSame)) {
+      const states = JSON.stringify([moment, found], (_key, value) =>
+        typeof value === "bigint" ? String(value) : value,
+      );
+      throw new Error(`the state restored from ${source.join(" ")} is another one: ${states}`);
     }
     this.restores++;
   }
@@ -195,17 +169,6 @@ class BackupRun {
       await delay(pollMs);
     }
   }
-}
-
-/** For a cluster of this member alone. */
-export function restoreFlagsOf({ name, dataDir, peerPort }: MemberPlan): string[] {
-  const peerUrl = `http://127.0.0.1:${peerPort}`;
-  return [
-    `--name=${name}`,
-    `--data-dir=${dataDir}`,
-    `--initial-cluster=${name}=${peerUrl}`,
-    `--initial-advertise-peer-urls=${peerUrl}`,
-  ];
 }
 
 async function leasesOf({ leases }: QuorateClient): Promise<string> {

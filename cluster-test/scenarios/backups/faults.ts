@@ -5,10 +5,11 @@ import { parseObjectName, type Span } from "../../../src/extensions/backups/stor
 import type { MemoryBucket } from "../../../test/support/network/memory-bucket.js";
 import { s3Error } from "../../../test/support/network/s3-proxy.js";
 import { patienceMs } from "../../../test/support/patience.js";
-import type { RelayedCluster } from "../../cluster/relayed-cluster.js";
-import type { Route } from "../../faults/network/links.js";
+import { poll } from "../../../test/support/polling.js";
+import type { Testbed } from "../../cluster/testbed.js";
+import { routesOf } from "../../faults/degradations.js";
 
-export interface Site extends RelayedCluster {
+export interface Site extends Pick<Testbed, "cluster" | "links"> {
   readonly bucket: MemoryBucket;
 }
 
@@ -30,13 +31,7 @@ const unavailable = () => s3Error(503, "ServiceUnavailable");
 export const faults: Readonly<Record<string, Fault>> = {
   kill: ({ cluster }, at, forMs) => cluster.kill(at).then(() => delay(forMs)),
   "kill-all": ({ cluster }, _, forMs) => cluster.killAll().then(() => delay(forMs)),
-  async partition({ cluster, links }, at, forMs) {
-    const routes = cluster.others(at).flatMap((other): Route[] => [
-      [at, other],
-      [other, at],
-    ]);
-    await delay(forMs).then(links.cut(routes));
-  },
+  partition: ({ cluster, links }, at, forMs) => delay(forMs).then(links.cut(routesOf(cluster, at))),
   outage: (site, _, forMs) => outage(site, unavailable, () => delay(forMs)),
   "lost-replies": (site, _, forMs) =>
     outage(
@@ -61,11 +56,14 @@ export async function drawVictim({ cluster, bucket }: Site, random: Random): Pro
 
 /** Resolves when the bucket has a snapshot, and the log up to `revision`. */
 export async function archived(bucket: MemoryBucket, revision: number): Promise<void> {
-  for (const endMs = Date.now() + patienceMs; Date.now() < endMs; await delay(100)) {
-    const hasSnapshot = [...bucket.objects.keys()].some((name) => parseObjectName(name)?.kind === "snapshot");
-    if (hasSnapshot && (lastSegmentIn(bucket)?.summary.revision ?? 0) >= revision) return;
-  }
-  throw new Error(`revision ${revision} was not archived`);
+  const hasSnapshot = () =>
+    [...bucket.objects.keys()].some((name) => parseObjectName(name)?.kind === "snapshot");
+  const isArchived = () => hasSnapshot() && (lastSegmentIn(bucket)?.summary.revision ?? 0) >= revision;
+  await poll(
+    isArchived,
+    { timeoutMs: patienceMs, pauseMs: 100 },
+    () => `revision ${revision} was not archived`,
+  );
 }
 
 function lastSegmentIn({ objects }: MemoryBucket): Span | undefined {

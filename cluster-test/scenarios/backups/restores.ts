@@ -4,10 +4,9 @@ import { isDeepStrictEqual } from "node:util";
 import { connect, type QuorateClient } from "../../../src/client/index.js";
 import type { MemoryBucket } from "../../../test/support/network/memory-bucket.js";
 import { runToEnd } from "../../../test/support/processes/child-process.js";
-import { planCluster, startMember } from "../../../test/support/processes/cluster.js";
+import { planCluster, restoreFlagsOf, startMember } from "../../../test/support/processes/cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import type { TimedPut } from "../../workloads/writers.js";
-import { restoreFlagsOf } from "./backup.js";
 
 /** The archive has the time at which its writer applied an entry, and a follower on a busy host does that after the client's answer. */
 export const applyLagMsMax = 2_000;
@@ -43,28 +42,21 @@ export async function restoreTo(
   binary: ServerBinary,
   { url, env }: MemoryBucket,
 ): Promise<Restore> {
-  const { members, directory } = await planCluster(1);
-  try {
-    const args = [
-      "snapshot",
-      "restore",
-      url,
-      `--to-time=${new Date(timeMs).toISOString()}`,
-      ...restoreFlagsOf(members[0]!),
-    ];
-    const { code, stderr } = await runToEnd(join(dirname(binary.path), "etcdutl"), args, { env });
-    if (code !== 0) return { stderr };
-    const member = startMember(binary, members[0]!, { members, extraArgs: [] });
-    try {
-      await member.healthy();
-      await using client = connect({ endpoints: [member.endpoint] });
-      return { stderr, content: await contentOf(client) };
-    } finally {
-      await member.process.kill();
-    }
-  } finally {
-    await directory.remove();
-  }
+  await using plan = await planCluster(1);
+  const { members } = plan;
+  const args = [
+    "snapshot",
+    "restore",
+    url,
+    `--to-time=${new Date(timeMs).toISOString()}`,
+    ...restoreFlagsOf(members[0]!),
+  ];
+  const { code, stderr } = await runToEnd(join(dirname(binary.path), "etcdutl"), args, { env });
+  if (code !== 0) return { stderr };
+  await using member = startMember(binary, members[0]!, { members, extraArgs: [] });
+  await member.healthy();
+  await using client = connect({ endpoints: [member.endpoint] });
+  return { stderr, content: await contentOf(client) };
 }
 
 /** "rough": the command has named the revisions that may be missing. The last two are refusals. */

@@ -9,19 +9,14 @@ import * as pb from "../../../src/gen/etcdserver.js";
 import { RpcStatus } from "../../../src/http2/rpc.js";
 import { until } from "../../../test/support/clients/raw-client.js";
 import { freePorts } from "../../../test/support/network/ports.js";
-import {
-  type ClusterPlan,
-  memberArgs,
-  planCluster,
-  RunningMember,
-} from "../../../test/support/processes/cluster.js";
+import { MemoryGroup } from "../../../test/support/processes/memory-group.js";
+import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { Missing, ServerBinary } from "../../../test/support/processes/server-binary.js";
-import { logMessage } from "../../../test/support/processes/server-log.js";
+import { required } from "../../cluster/prerequisites.js";
 import { ours, serverOf } from "../../cluster/programs.js";
 import { User } from "../greedy/users.js";
 import type { JudgedReport } from "../judged.js";
 import type { Scenario } from "../scenario.js";
-import { MemoryGroup } from "./memory-group.js";
 import { type Workload, workloads } from "./workloads.js";
 
 export interface ContainerRun {
@@ -53,17 +48,17 @@ export const container: Scenario<JudgedReport> = {
     const sizes = memoryMib === undefined ? [256, 1_024] : [memoryMib];
     for (const program of programs.toSorted((a, b) => Number(b === ours) - Number(a === ours))) {
       const server = await serverOf(program, binary);
-      if ("missing" in server) return server.missing;
       for (const limitMib of sizes)
         for (const name of faults) {
           const title = `${name} in ${limitMib} MiB`;
           const workload = workloads[name]!;
           const itemsMax = Math.ceil((ownItems.get(title) ?? Number.POSITIVE_INFINITY) * comparedFactor);
           // Etcd never refuses, and would die in the end. It keeps users and old revisions on disk, so it is only shown.
-          const run = await (program === "etcd"
-            ? runInContainer(server, workload, limitMib, { itemsMax })
-            : runInContainer(binary, workload, limitMib, { filler: server }));
-          if ("missing" in run) return run.missing;
+          const run = required(
+            await (program === "etcd"
+              ? runInContainer(server, workload, limitMib, { itemsMax })
+              : runInContainer(binary, workload, limitMib, { filler: server })),
+          );
           log(`${program}, ${title}: ${run.items} ${workload.unit}, ${JSON.stringify(run)}`);
           if (program === ours) ownItems.set(title, run.items);
           // A member that has refused the first write has survived nothing.
@@ -98,27 +93,28 @@ export async function runInContainer(
   limitMib: number,
   { itemsMax = Number.POSITIVE_INFINITY, filler = binary } = {},
 ): Promise<ContainerRun | Missing> {
-  const group = await MemoryGroup.create(limitMib);
-  if ("missing" in group) return group;
-  const plan = await planCluster(1);
-  const life = new MemberLife(binary, { plan, group }, workload);
-  try {
-    return await life.run(filler, Math.min(itemsMax, (workload.itemsPerMibMax ?? itemsMax) * limitMib));
-  } finally {
-    await life.kill();
-    group.remove();
-    await plan.directory.remove();
-  }
+  const created = await MemoryGroup.create(limitMib);
+  if ("missing" in created) return created;
+  await using group = created;
+  await using cluster = await ProcessCluster.prepare({
+    count: 1,
+    // A request times out after two election timeouts, and a large deletion on a busy machine needs more than the default.
+    extraArgs: ["--heartbeat-interval=500", "--election-timeout=50000"],
+    environment: () => ({ command: (_, path, args) => [...group.prefix, path, ...args] }),
+  });
+  using life = new MemberLife(binary, cluster, group, workload);
+  return await life.run(filler, Math.min(itemsMax, (workload.itemsPerMibMax ?? itemsMax) * limitMib));
 }
 
-class MemberLife {
-  private running: { readonly member: RunningMember; user?: User } | undefined;
+class MemberLife implements Disposable {
+  private connected: User | undefined;
   private items = 0;
   private end = "";
 
   constructor(
     private readonly binary: ServerBinary,
-    private readonly site: { readonly plan: ClusterPlan; readonly group: MemoryGroup },
+    private readonly cluster: ProcessCluster,
+    private readonly group: MemoryGroup,
     private readonly workload: Workload,
   ) {}
 
@@ -137,15 +133,14 @@ class MemberLife {
     const peakMib: Record<string, number> = {};
     for (const [phase, run] of Object.entries(phases)) {
       const sample = async (): Promise<void> => {
-        const mib = await this.site.group.anonymousMib().catch(() => 0);
+        const mib = await this.group.anonymousMib().catch(() => 0);
         peakMib[phase] = Math.max(peakMib[phase] ?? 0, mib);
       };
       const sampling = setInterval(sample, sampleMs);
       try {
         await run();
       } catch (error) {
-        const { process } = this.running!.member;
-        const fatal = /FATAL.*/.exec(process.stderr.tail(60))?.[0] ?? "";
+        const fatal = /FATAL.*/.exec(this.cluster.process(0).stderr.tail(60))?.[0] ?? "";
         const failure = `${phase}: ${String(error).split("\n")[0]} ${fatal}`;
         return { items: this.items, end: this.end, peakMib, failure };
       } finally {
@@ -155,31 +150,24 @@ class MemberLife {
     return { items: this.items, end: this.end, peakMib, failure: undefined };
   }
 
-  async kill(): Promise<void> {
-    this.running?.user?.close();
-    await this.running?.member.process.kill();
+  [Symbol.dispose](): void {
+    this.connected?.close();
   }
 
   private get user(): User {
-    return this.running!.user!;
+    return this.connected!;
   }
 
   private async restart(binary = this.binary): Promise<void> {
-    await this.kill();
-    const { plan, group } = this.site;
-    const own = plan.members[0]!;
-    // A request times out after two election timeouts, and a large deletion on a busy machine needs more than the default.
-    const timers = ["--heartbeat-interval=500", "--election-timeout=50000"];
+    const { cluster } = this;
+    this.connected?.close();
+    await cluster.killAll();
     const [dnsPort] = this.workload.hasDns && binary.ours ? await freePorts(1) : [];
     const dns = dnsPort === undefined ? [] : [`--dns-listen=127.0.0.1:${dnsPort}`];
-    const args = [...memberArgs(binary, own, plan.members), ...timers, ...dns];
-    const process = group.start(binary.path, args);
-    const member = new RunningMember(own, process);
-    this.running = { member };
+    const { process, endpoint } = cluster.startMember(binary, cluster.plan(0), cluster.plans, dns);
     // The health of a full member reports that it is full.
-    const ready = "ready to serve client requests";
-    await process.stderr.waitFor(ready, (line) => logMessage(line) === ready);
-    this.running.user = await User.connect(member.endpoint);
+    await cluster.logged(0, "ready to serve client requests");
+    this.connected = await User.connect(endpoint);
     if (dnsPort !== undefined) await until(async () => !process.running || hasAllRecords(dnsPort));
   }
 

@@ -1,9 +1,9 @@
 /** The kinds of data with which a member is filled. Each is written in numbered steps, and can be counted and deleted. */
 import { createHash } from "node:crypto";
 import { utf8Bytes } from "../../../src/base/bytes.js";
-import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { Permission_Type } from "../../../src/gen/auth.js";
 import * as pb from "../../../src/gen/etcdserver.js";
+import { inParallel } from "../../../test/support/clients/raw-client.js";
 import type { User } from "../greedy/users.js";
 
 export interface Workload {
@@ -36,13 +36,6 @@ function keyOf(number: number, bytes: number): string {
   return createHash("sha256").update(String(number)).digest("hex").padEnd(bytes, "0");
 }
 
-function putAll(user: User, puts: readonly Partial<pb.PutRequest>[]): Promise<unknown> {
-  const success = puts.map(
-    (put): pb.RequestOp => ({ request: { $case: "requestPut", value: newMessage(pb.PutRequest, put) } }),
-  );
-  return user.call(pb.KVDefinition, "txn", { success });
-}
-
 const countKeys = async (user: User): Promise<number> =>
   Number((await user.call(pb.KVDefinition, "range", { ...allKeys, countOnly: true })).count);
 const deleteKeys = (user: User): Promise<unknown> => user.call(pb.KVDefinition, "deleteRange", allKeys);
@@ -58,11 +51,7 @@ function keys(
     unit: "keys",
     itemsPerStep: perStep,
     writers: 8,
-    write: (user, step) =>
-      putAll(
-        user,
-        times(perStep, (at) => put(step * perStep + at)),
-      ),
+    write: (user, step) => user.putAll(times(perStep, (at) => put(step * perStep + at))),
     count: countKeys,
     deleteAll: deleteKeys,
   };
@@ -78,7 +67,7 @@ const longHistories: Workload = {
   isOrdinary: true,
   itemsPerStep: putsPerTxn,
   writers: 8,
-  write: (user) => putAll(user, historyPuts),
+  write: (user) => user.putAll(historyPuts),
   count: async (user) => {
     const { kvs } = await user.call(pb.KVDefinition, "range", allKeys);
     return kvs.reduce((sum, { version }) => sum + Number(version), 0);
@@ -99,10 +88,7 @@ const leases: Workload = {
     const own = BigInt(step) + 1n;
     await user.call(pb.LeaseDefinition, "leaseGrant", { ID: own, TTL: ttlSeconds });
     const lease = step % 2 === 0 ? largeLease : own;
-    await putAll(
-      user,
-      times(16, (at) => ({ key: utf8Bytes(numbered(16 * step + at, 20)), lease })),
-    );
+    await user.putAll(times(16, (at) => ({ key: utf8Bytes(numbered(16 * step + at, 20)), lease })));
   },
   count: async (user) => {
     await user.call(pb.LeaseDefinition, "leaseTimeToLive", { ID: largeLease, keys: true });
@@ -124,7 +110,7 @@ const leakedLeases: Workload = {
 
 async function revokeLeases(user: User): Promise<void> {
   const { leases: all } = await user.call(pb.LeaseDefinition, "leaseLeases", {});
-  await inParallel(all, ({ ID }) => user.call(pb.LeaseDefinition, "leaseRevoke", { ID }));
+  await inParallelOver(all, ({ ID }) => user.call(pb.LeaseDefinition, "leaseRevoke", { ID }));
 }
 
 const rolesPerUser = 20;
@@ -152,9 +138,9 @@ const usersWithRoles: Workload = {
     // This changes the record of every user.
     await user.call(pb.AuthDefinition, "roleDelete", { role: roleName(1) });
     const { users } = await user.call(pb.AuthDefinition, "userList", {});
-    await inParallel(users, (name) => user.call(pb.AuthDefinition, "userDelete", { name }));
+    await inParallelOver(users, (name) => user.call(pb.AuthDefinition, "userDelete", { name }));
     const { roles } = await user.call(pb.AuthDefinition, "roleList", {});
-    await inParallel(roles, (role) => user.call(pb.AuthDefinition, "roleDelete", { role }));
+    await inParallelOver(roles, (role) => user.call(pb.AuthDefinition, "roleDelete", { role }));
   },
 };
 
@@ -195,7 +181,7 @@ const longPermissions: Workload = {
 };
 
 async function deleteRoles(user: User): Promise<void> {
-  await inParallel(await roleNames(user), (role) => user.call(pb.AuthDefinition, "roleDelete", { role }));
+  await inParallelOver(await roleNames(user), (role) => user.call(pb.AuthDefinition, "roleDelete", { role }));
 }
 
 /** The strings have over ten characters: `JSON.parse` shares shorter ones, and real records are not all equal. */
@@ -229,14 +215,6 @@ function times<Item>(count: number, make: (at: number) => Item): Item[] {
   return Array.from({ length: count }, (_, at) => make(at));
 }
 
-async function inParallel<Item>(
-  items: readonly Item[],
-  run: (item: Item) => Promise<unknown>,
-): Promise<void> {
-  const rest = items.values();
-  await Promise.all(
-    times(64, async () => {
-      for (const item of rest) await run(item);
-    }),
-  );
+function inParallelOver<Item>(items: readonly Item[], run: (item: Item) => Promise<unknown>): Promise<void> {
+  return inParallel(items.length, 64, (at) => run(items[at]!));
 }

@@ -12,6 +12,7 @@ import {
   put,
   type QuorateClient,
 } from "../../../src/client/index.js";
+import { deferred } from "../../../test/support/cleanup.js";
 import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import { restartCleanly } from "../../cluster/clean-restart.js";
 import type { Scenario } from "../scenario.js";
@@ -39,40 +40,36 @@ export const clientCrowd: Scenario = {
   about:
     "200 TypeScript clients in a rolling restart: no lease is lost, no live copy is 2 s old, and they get under 1 MB besides the changes",
   async run({ binary, log }) {
-    const cluster = await ProcessCluster.start(binary, { count: 3 });
+    await using cluster = await ProcessCluster.start(binary, { count: 3 });
     const programs: Program[] = [];
+    await using _programs = deferred(() => Promise.all(programs.map(({ client }) => client.close())));
     using sockets = new SocketBytes();
+    await using writer = cluster.connect();
+    await fill(writer);
+    while (programs.length < programCount) programs.push(await startProgram(cluster.endpoints));
+    // Before the bytes are counted, because it reads the members' metrics.
+    const leader = await cluster.leader();
+    const [startedMs, startBytes] = [performance.now(), sockets.received];
+    const changes = new Changes(writer, programs);
     try {
-      await using writer = cluster.connect();
-      await fill(writer);
-      while (programs.length < programCount) programs.push(await startProgram(cluster.endpoints));
-      // Before the bytes are counted, because it reads the members' metrics.
-      const leader = await cluster.leader();
-      const [startedMs, startBytes] = [performance.now(), sockets.received];
-      const changes = new Changes(writer, programs);
-      try {
-        for (const at of [leader, ...cluster.others(leader)])
-          await restartCleanly(cluster, at, { exitMsMax: patient.timeoutMs, log });
-      } finally {
-        await changes.end();
-      }
-      const extraBytes = sockets.received - startBytes - changes.count * programCount * changeBytes;
-      const lostLeases = programs.filter(({ lease }) => lease.lost.aborted).length;
-      const seconds = Math.round((performance.now() - startedMs) / 1_000);
-      const report = {
-        seconds,
-        changes: changes.count,
-        ageMs: Math.round(changes.ageMs),
-        extraBytes,
-        lostLeases,
-      };
-      if (lostLeases > 0 || report.ageMs > ageMsMax || extraBytes > extraBytesMax)
-        throw new Error(`a target was missed: ${JSON.stringify(report)}`);
-      return report;
+      for (const at of [leader, ...cluster.others(leader)])
+        await restartCleanly(cluster, at, { exitMsMax: patient.timeoutMs, log });
     } finally {
-      await Promise.all(programs.map(({ client }) => client.close()));
-      await cluster.destroy();
+      await changes.end();
     }
+    const extraBytes = sockets.received - startBytes - changes.count * programCount * changeBytes;
+    const lostLeases = programs.filter(({ lease }) => lease.lost.aborted).length;
+    const seconds = Math.round((performance.now() - startedMs) / 1_000);
+    const report = {
+      seconds,
+      changes: changes.count,
+      ageMs: Math.round(changes.ageMs),
+      extraBytes,
+      lostLeases,
+    };
+    if (lostLeases > 0 || report.ageMs > ageMsMax || extraBytes > extraBytesMax)
+      throw new Error(`a target was missed: ${JSON.stringify(report)}`);
+    return report;
   },
 };
 

@@ -32,30 +32,26 @@ export async function runCrowdedStream(
   ours: ServerBinary,
   { etcd, leases, ttlSeconds, seconds, log }: CrowdOptions,
 ): Promise<Readonly<Record<string, CrowdReport>>> {
-  const cluster = await startMixed(etcd, 2, 3);
+  await using cluster = await startMixed(etcd, 2, 3);
   const reports: Record<string, CrowdReport> = {};
-  try {
-    const [follower, other, joining] = cluster.plans as [MemberPlan, MemberPlan, MemberPlan];
-    const clients = cluster.plans.map((member) => cluster.clientOf(member));
-    const joined = await addLearner(cluster, ours, joining, follower);
-    await promoteLearner(clients[0]!);
-    await joined.healthy();
-    for (const [program, leader] of [
-      ["etcd", other],
-      ["quorate", joining],
-    ] as const) {
-      await lead(leader, clients);
-      const stream = await CrowdedStream.open(clientEndpoint(follower), leases, ttlSeconds);
-      await delay(seconds * 1_000);
-      const report = await stream.end();
-      log(`${program} leads: ${JSON.stringify(report)}`);
-      if (report.ended > 0) throw new Error(`${report.ended} leases ended while ${program} led`);
-      reports[program] = report;
-    }
-    return reports;
-  } finally {
-    await cluster.destroy();
+  const [follower, other, joining] = cluster.plans as [MemberPlan, MemberPlan, MemberPlan];
+  const clients = cluster.plans.map((member) => cluster.clientOf(member));
+  const joined = await addLearner(cluster, ours, joining, follower);
+  await promoteLearner(clients[0]!);
+  await joined.healthy();
+  for (const [program, leader] of [
+    ["etcd", other],
+    ["quorate", joining],
+  ] as const) {
+    await lead(leader, clients);
+    const stream = await CrowdedStream.open(clientEndpoint(follower), leases, ttlSeconds);
+    await delay(seconds * 1_000);
+    const report = await stream.end();
+    log(`${program} leads: ${JSON.stringify(report)}`);
+    if (report.ended > 0) throw new Error(`${report.ended} leases ended while ${program} led`);
+    reports[program] = report;
   }
+  return reports;
 }
 
 export interface CrowdReport {

@@ -1,12 +1,14 @@
 /** A hundred thousand leases expire within one second: all must be revoked within seconds, while puts continue. */
 
-import { readFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import { connect } from "../../../src/client/index.js";
-import { RawClient } from "../../../test/support/clients/raw-client.js";
+import { deferred } from "../../../test/support/cleanup.js";
+import { inParallel, RawClient } from "../../../test/support/clients/raw-client.js";
+import { cpuSeconds } from "../../../test/support/processes/proc.js";
 import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { percentileOf } from "../../../test/support/statistics.js";
+import { verifyNoErrors } from "../../checkers/verify.js";
 
 export interface LeaseMassOptions {
   readonly members: 1 | 3;
@@ -56,8 +58,8 @@ export async function runLeaseMass(
   binary: ServerBinary,
   options: LeaseMassOptions,
 ): Promise<LeaseMassReport> {
-  const cluster = await ProcessCluster.start(binary, { count: options.members });
-  const client = cluster.connect();
+  await using cluster = await ProcessCluster.start(binary, { count: options.members });
+  await using client = cluster.connect();
   let over = false;
   const puts: Put[] = [];
   let putters: Promise<void> | undefined;
@@ -78,17 +80,16 @@ export async function runLeaseMass(
     const metrics = `http://${cluster.endpoint(leader)}/metrics`;
     const { pid } = cluster.process(leader);
     await delay(Math.max(0, endMs - performance.now()));
-    const cpuBeforeMs = await cpuMs(pid);
+    const cpuBefore = cpuSeconds(pid);
     const goneAtMs = await allRevoked(metrics, options.leases, endMs + 1_000 + options.goneMsMax);
-    const leaderCpuMs = (await cpuMs(pid)) - cpuBeforeMs;
+    const leaderCpuMs = Math.round(1_000 * (cpuSeconds(pid) - cpuBefore));
     over = true;
     await putters;
     const { leases } = await client.leases.list();
     const { count } = await client.kv.get(prefix, { prefix: true, countOnly: true });
     if (leases.length > 0 || count > 0n)
       throw new Error(`${leases.length} leases and ${count} keys are left`);
-    const errors = cluster.errorLines();
-    if (errors.length > 0) throw new Error(`a member logged an error: ${errors[0]}`);
+    verifyNoErrors(cluster);
     const report = {
       leases: options.leases,
       keys,
@@ -102,31 +103,19 @@ export async function runLeaseMass(
   } finally {
     over = true;
     await putters?.catch(() => undefined);
-    await client.close();
-    await cluster.destroy();
   }
 }
 
 /** Grants leases that all expire in the second that begins at `endMs`. Returns the number of attached keys. */
 async function grantAll(endpoint: string, options: LeaseMassOptions, endMs: number): Promise<number> {
   const client = await RawClient.connect(endpoint);
-  let next = 1;
-  let keys = 0;
-  const share = async (): Promise<void> => {
-    while (next <= options.leases) {
-      const id = BigInt(next++);
-      await client.grant(id, Math.ceil((endMs - performance.now()) / 1_000));
-      if (Number(id) % leasesPerKey !== 0) continue;
-      await client.put(`${prefix}${id}`, id);
-      keys++;
-    }
-  };
-  try {
-    await Promise.all(Array.from({ length: grantsAtOnce }, share));
-  } finally {
-    client.close();
-  }
-  return keys;
+  await using _ = deferred(() => client.close());
+  await inParallel(options.leases, grantsAtOnce, async (at) => {
+    const id = BigInt(at + 1);
+    await client.grant(id, Math.ceil((endMs - performance.now()) / 1_000));
+    if ((at + 1) % leasesPerKey === 0) await client.put(`${prefix}${id}`, id);
+  });
+  return Math.floor(options.leases / leasesPerKey);
 }
 
 async function put(
@@ -161,14 +150,4 @@ function latencies(puts: readonly Put[]): Latencies {
   if (times.length === 0) throw new Error("no put was answered");
   const at = (part: number): number => Math.round(10 * percentileOf(times, part)) / 10;
   return { count: times.length, p50Ms: at(0.5), p99Ms: at(0.99), maxMs: at(1) };
-}
-
-/** User and system time. Linux reports both in ticks of 10 ms. */
-async function cpuMs(pid: number): Promise<number> {
-  const text = await readFile(`/proc/${pid}/stat`, "latin1");
-  const [utime, stime] = text
-    .slice(text.lastIndexOf(")") + 2)
-    .split(" ")
-    .slice(11, 13);
-  return 10 * (Number(utime) + Number(stime));
 }

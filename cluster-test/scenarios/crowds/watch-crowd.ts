@@ -4,15 +4,19 @@
  * not be delayed.
  */
 
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { connect, type QuorateClient } from "../../../src/client/index.js";
-import { WatchRequest, WatchResponse } from "../../../src/gen/etcdserver.js";
-import { connectGrpc, type GrpcChannel } from "../../../src/http2/client/client.js";
+import { WatchCreateRequest, WatchRequest, WatchResponse } from "../../../src/gen/etcdserver.js";
+import type { GrpcChannel } from "../../../src/http2/client/client.js";
+import { openChannel } from "../../../test/support/clients/open-channel.js";
+import { inParallel } from "../../../test/support/clients/raw-client.js";
 import { RawClient } from "../../../test/support/clients/watch-session.js";
 import { residentMib } from "../../../test/support/processes/proc.js";
 import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { percentileOf } from "../../../test/support/statistics.js";
 import { patienceMs, within } from "../../../test/support/within.js";
+import { verifyNoErrors } from "../../checkers/verify.js";
 
 export interface WatchCrowdOptions {
   /** Watches on one stream, and later on one key. */
@@ -67,8 +71,8 @@ export async function runWatchCrowd(
   binary: ServerBinary,
   options: WatchCrowdOptions,
 ): Promise<WatchCrowdReport> {
-  const cluster = await ProcessCluster.start(binary, { count: 1 });
-  const client = connect({ endpoints: cluster.endpoints });
+  await using cluster = await ProcessCluster.start(binary, { count: 1 });
+  await using client = connect({ endpoints: cluster.endpoints });
   const { log, watches, streams, puts } = options;
   const resident = (): number => residentMib(cluster.process(0).pid);
   const few = Math.ceil(puts / 40);
@@ -77,22 +81,16 @@ export async function runWatchCrowd(
     log(`${what}: ${JSON.stringify(seen)}`);
     return seen;
   };
-  try {
-    const manyKeys = Array.from({ length: watches }, (_, at) => `crowd/${at}`);
-    const oneStream = await crowd("one stream", { streams: [manyKeys], puts });
-    const apart = Array.from({ length: streams }, () => ["streams"]);
-    const manyStreams = await crowd("many streams", { streams: apart, puts: few });
-    const together = Array.from({ length: channels }, () => Array(watches / channels).fill("one"));
-    const oneKey = await crowd("one key", { streams: together, puts: few });
-    const sleepers = await runSleepers({ endpoint: cluster.endpoint(0), client, resident }, options);
-    log(`sleepers: ${JSON.stringify(sleepers)}`);
-    const errors = cluster.errorLines();
-    if (errors.length > 0) throw new Error(`a member logged an error: ${errors[0]}`);
-    return { oneStream, manyStreams, oneKey, sleepers };
-  } finally {
-    await client.close();
-    await cluster.destroy();
-  }
+  const manyKeys = Array.from({ length: watches }, (_, at) => `crowd/${at}`);
+  const oneStream = await crowd("one stream", { streams: [manyKeys], puts });
+  const apart = Array.from({ length: streams }, () => ["streams"]);
+  const manyStreams = await crowd("many streams", { streams: apart, puts: few });
+  const together = Array.from({ length: channels }, () => Array(watches / channels).fill("one"));
+  const oneKey = await crowd("one key", { streams: together, puts: few });
+  const sleepers = await runSleepers({ endpoint: cluster.endpoint(0), client, resident }, options);
+  log(`sleepers: ${JSON.stringify(sleepers)}`);
+  verifyNoErrors(cluster);
+  return { oneStream, manyStreams, oneKey, sleepers };
 }
 
 interface Target {
@@ -112,24 +110,20 @@ async function measureCrowd(target: Target, { streams, puts }: CrowdPlan): Promi
   const opened: GrpcChannel[] = [];
   const { client, endpoint, resident } = target;
   try {
-    for (let at = 0; at < Math.min(channels, streams.length); at++) opened.push(await dial(endpoint));
+    for (let at = 0; at < Math.min(channels, streams.length); at++) opened.push(await openChannel(endpoint));
     const arrivals = new Arrivals();
     await Promise.all(streams.map((keys, at) => watchAll(opened[at % opened.length]!, keys, arrivals)));
     const watchersOf = new Map<string, number>();
     for (const key of streams.flat()) watchersOf.set(key, (watchersOf.get(key) ?? 0) + 1);
     const keys = [...watchersOf.keys()];
     const tookMs: number[] = [];
-    let left = puts;
-    const share = async (): Promise<void> => {
-      while (left-- > 0) {
-        const key = keys[Math.floor(Math.random() * keys.length)]!;
-        const startedMs = performance.now();
-        const { header } = await client.kv.put(key, "v");
-        const lastMs = await arrivals.all(Number(header!.revision), watchersOf.get(key)!);
-        tookMs.push(lastMs - startedMs);
-      }
-    };
-    await Promise.all(Array.from({ length: putters }, share));
+    await inParallel(puts, putters, async () => {
+      const key = keys[Math.floor(Math.random() * keys.length)]!;
+      const startedMs = performance.now();
+      const { header } = await client.kv.put(key, "v");
+      const lastMs = await arrivals.all(Number(header!.revision), watchersOf.get(key)!);
+      tookMs.push(lastMs - startedMs);
+    });
     arrivals.check();
     return {
       watches: streams.flat().length,
@@ -188,7 +182,7 @@ function watchAll(channel: GrpcChannel, keys: readonly string[], arrivals: Arriv
     const last = new Array<number>(keys.length).fill(0);
     const send = (): void => {
       while (sent < keys.length) {
-        const value = { ...emptyCreate, key: Buffer.from(keys[sent++]!) };
+        const value = newMessage(WatchCreateRequest, { key: Buffer.from(keys[sent++]!) });
         const bytes = WatchRequest.encode({ requestUnion: { $case: "createRequest", value } }).finish();
         if (!stream.write(bytes)) return;
       }
@@ -221,23 +215,13 @@ function watchAll(channel: GrpcChannel, keys: readonly string[], arrivals: Arriv
   });
 }
 
-const emptyCreate = {
-  rangeEnd: new Uint8Array(0),
-  startRevision: 0n,
-  progressNotify: false,
-  filters: [],
-  prevKv: false,
-  watchId: 0n,
-  fragment: false,
-};
-
 async function runSleepers(
   { endpoint, client, resident }: Target,
   options: WatchCrowdOptions,
 ): Promise<WatchCrowdReport["sleepers"]> {
   const range = { rangeEnd: "big0" };
   const clients = Array.from({ length: options.sleepers }, () => new RawClient(endpoint));
-  const reader = await dial(endpoint);
+  const reader = await openChannel(endpoint);
   try {
     const puts = Math.ceil(options.sleptBytes / sleptValueBytes);
     const keys = Array.from({ length: sleptKeys }, (_, at) => `big/${at}`);
@@ -304,19 +288,6 @@ async function wholeHistory(
         throw new Error(`revision ${kv!.modRevision} arrived instead of ${revision}`);
     }
   }
-}
-
-function dial(endpoint: string): Promise<GrpcChannel> {
-  const [host, port] = endpoint.split(":");
-  return connectGrpc({
-    host: host!,
-    port: Number(port),
-    tls: undefined,
-    receiveBytesMax: 1 << 26,
-    connectTimeoutMs: 5_000,
-    keepaliveIntervalMs: 60_000,
-    keepaliveTimeoutMs: 60_000,
-  });
 }
 
 function spread(values: readonly number[]): Spread {

@@ -1,12 +1,9 @@
 /** Measures one row on a new cluster. */
-
-import type { Access } from "../../../test/support/clients/access.js";
-import { type ClusterOptions, ProcessCluster } from "../../../test/support/processes/process-cluster.js";
+import { startAll } from "../../../test/support/cleanup.js";
+import type { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
-import { startBehindRelays } from "../../cluster/relayed-cluster.js";
-import type { Links } from "../../faults/network/links.js";
+import { Testbed } from "../../cluster/testbed.js";
 import { timeRequests } from "../../workloads/timed-requests.js";
-import { Users } from "../../workloads/users.js";
 import { ofOneMember } from "../../workloads/workload.js";
 import type { ClientLibrary } from "./clients.js";
 import { type Figures, summarize } from "./figures.js";
@@ -36,7 +33,12 @@ export async function measure(
   library: ClientLibrary,
   variant: Variant,
 ): Promise<Figures> {
-  await using testbed = await startTestbed(binary, row, variant);
+  await using testbed = await Testbed.start(binary, {
+    count: variant.members,
+    hasRelays: row.needs === "relays",
+    // Tokens live as long as they do by default.
+    ...(variant.secure && { tls: "renewable", user: { name: user, tokenSeconds: 300 } }),
+  });
   const { cluster } = testbed;
   const leader = await cluster.leader();
   const candidates = [...(row.hits === "leader" ? [leader] : []), ...cluster.others(leader)];
@@ -46,61 +48,24 @@ export async function measure(
   const load = (lastsMs: number) =>
     timeRequests(client, { name: user, prefix: `${user}/`, perSecond, lastsMs });
   const { holdLease } = library;
-  const holders =
-    holdLease &&
-    (await Promise.all(Array.from({ length: leaseCount }, () => holdLease(access, leaseSeconds))));
+  await using holders =
+    holdLease && (await startAll(Array.from({ length: leaseCount }), () => holdLease(access, leaseSeconds)));
+  await load(warmUpMs);
+  const feltBefore = summarize(await load(baselineMs)).felt;
+  const witness = candidates.at(-1)!;
+  const termBefore = await termAt(cluster, witness);
+  const heals = await Promise.all(degraded.map((at) => row.begin(cluster, at, testbed)));
   try {
-    await load(warmUpMs);
-    const feltBefore = summarize(await load(baselineMs)).felt;
-    const witness = candidates.at(-1)!;
-    const termBefore = await termAt(cluster, witness);
-    const heals = await Promise.all(degraded.map((at) => row.begin(cluster, at, testbed.links)));
-    try {
-      const figures = summarize(await load(1_000 * variant.seconds));
-      const leasesLost = holders?.filter(({ lost }) => lost.aborted).length;
-      await Promise.all(heals.splice(0).map((heal) => heal()));
-      return { ...figures, feltBefore, leasesLost, elections: (await termAt(cluster, witness)) - termBefore };
-    } finally {
-      await Promise.all(heals.map((heal) => heal()));
-    }
+    const figures = summarize(await load(1_000 * variant.seconds));
+    const leasesLost = holders?.filter(({ lost }) => lost.aborted).length;
+    await Promise.all(heals.splice(0).map((heal) => heal()));
+    return { ...figures, feltBefore, leasesLost, elections: (await termAt(cluster, witness)) - termBefore };
   } finally {
-    await Promise.all((holders ?? []).map((holder) => holder[Symbol.asyncDispose]()));
+    await Promise.all(heals.map((heal) => heal()));
   }
 }
 
 async function termAt(cluster: ProcessCluster, at: number): Promise<number> {
   await using client = cluster.connectTo(at);
   return Number((await client.maintenance.status({ timeoutMs: 30_000 })).raftTerm);
-}
-
-interface Testbed extends AsyncDisposable {
-  readonly cluster: ProcessCluster;
-  readonly access: Access;
-  readonly links: Links | undefined;
-}
-
-async function startTestbed(binary: ServerBinary, row: Row, variant: Variant): Promise<Testbed> {
-  const users = variant.secure ? await Users.prepare("simple") : undefined;
-  let links: Links | undefined;
-  let cluster: ProcessCluster | undefined;
-  const dispose = async (): Promise<void> => {
-    await cluster?.destroy();
-    await users?.remove();
-  };
-  try {
-    const options: ClusterOptions = {
-      count: variant.members,
-      tls: variant.secure ? "renewable" : undefined,
-      // Tokens live as long as they do by default.
-      extraArgs: users === undefined ? [] : [...users.args, "--auth-token-ttl=300"],
-    };
-    if (row.needs === "relays") ({ cluster, links } = await startBehindRelays(binary, options));
-    else cluster = await ProcessCluster.start(binary, options);
-    await users?.add(cluster, [user]);
-  } catch (error) {
-    await dispose();
-    throw error;
-  }
-  const access = users?.accessOf(user, cluster.access) ?? cluster.access;
-  return { cluster, access, links, [Symbol.asyncDispose]: dispose };
 }

@@ -1,6 +1,7 @@
 /** The rows of the table: a fault, the member that it hits, and the target for quorate. */
 
 import type { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
+import type { Testbed } from "../../cluster/testbed.js";
 import {
   delaySyncs,
   freeze,
@@ -10,7 +11,6 @@ import {
   stalledSyncMs,
   starve,
 } from "../../faults/degradations.js";
-import type { Links } from "../../faults/network/links.js";
 import type { ClientKind } from "./clients.js";
 
 /** Upper bounds. No row with a target may lose a lease. */
@@ -39,7 +39,7 @@ interface Fault {
   readonly needs?: "strace" | "relays";
   /** True if the degraded member can still forward calls in time, which helps clients that cannot be redirected. */
   readonly canForward?: true;
-  begin(cluster: ProcessCluster, at: number, links: Links | undefined): Promise<Heal> | Heal;
+  begin(cluster: ProcessCluster, at: number, testbed: Testbed): Promise<Heal> | Heal;
 }
 
 export interface Row extends Fault {
@@ -62,7 +62,10 @@ const flappingDisk: Fault = {
   begin: (cluster, at) =>
     intermittently(() => delaySyncs(cluster, at, stalledSyncMs), { onMs: 1_000, offMs: 2_000 }),
 };
-const cutOff: Fault = { needs: "relays", begin: (cluster, at, links) => links!.cut(routesOf(cluster, at)) };
+const cutOff: Fault = {
+  needs: "relays",
+  begin: (cluster, at, { links }) => links.cut(routesOf(cluster, at)),
+};
 const killed: Fault = { begin: (cluster, at) => cluster.kill(at).then(() => () => {}) };
 
 const unnoticed: Target = { felt: 1, failed: 0 };

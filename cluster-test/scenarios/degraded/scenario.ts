@@ -1,8 +1,10 @@
 /** `npm run cluster-test -- degraded`: what clients feel while a minority of the members is degraded, beside etcd. */
 import { alignedLines } from "../../../src/cli/printers/rows.js";
+import { deferred } from "../../../test/support/cleanup.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { GoClients } from "../../clients/go-client.js";
-import { ours, serverOf } from "../../cluster/programs.js";
+import { CannotRun, skipIf } from "../../cluster/prerequisites.js";
+import { ours, serversOf } from "../../cluster/programs.js";
 import { straceRefusal } from "../../faults/degradations.js";
 import type { Scenario, ScenarioContext } from "../scenario.js";
 import { type ClientKind, clientKinds, goLibrary, jsonLibrary, ownLibrary } from "./clients.js";
@@ -32,21 +34,12 @@ export const degraded: Scenario = {
     const all = rowsNamed(faults).map((row) => ({ client, ...row }));
     // A row that names its client replaces the same row without a target.
     const rows = [...new Map(all.map((row) => [`${row.name} ${row.client}`, row])).values()];
-    const refusal = rows.some(({ needs }) => needs === "strace") ? straceRefusal() : undefined;
-    if (refusal !== undefined) return refusal;
-    const servers = new Map<string, ServerBinary>();
+    if (rows.some(({ needs }) => needs === "strace")) skipIf(straceRefusal());
     const go = await GoClients.start();
-    try {
-      if (go === undefined && client === "go") return "go is not in PATH";
-      for (const program of programs) {
-        const server = await serverOf(program, context.binary);
-        if ("missing" in server) return server.missing;
-        servers.set(program, server);
-      }
-      return await measureAll(rows, servers, { members, seconds, secure, oneEndpoint }, { ...context, go });
-    } finally {
-      await go?.stop();
-    }
+    await using _go = deferred(() => go?.stop());
+    if (go === undefined && client === "go") throw new CannotRun("go is not in PATH");
+    const servers = await serversOf(programs, context.binary);
+    return await measureAll(rows, servers, { members, seconds, secure, oneEndpoint }, { ...context, go });
   },
 };
 

@@ -4,6 +4,7 @@
  */
 import { inspect, isDeepStrictEqual } from "node:util";
 import { type Random, seededRandom } from "../../../src/base/prng.js";
+import { startAll } from "../../../test/support/cleanup.js";
 import { isAtLeast, type ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { type Drawn, drawRequest, type Seen } from "./draw.js";
 import type { Fields } from "./methods.js";
@@ -38,17 +39,10 @@ export async function findDifference(
 ): Promise<Difference | undefined> {
   const { version } = binaries.etcd;
   const learnersMax = isAtLeast(version, 3, 6) ? 2 : 1;
-  const started = await Promise.allSettled(
-    [binaries.ours, binaries.etcd].map((binary) => Program.start(binary, learnersMax)),
+  await using programs = await startAll([binaries.ours, binaries.etcd], (binary) =>
+    Program.start(binary, learnersMax),
   );
-  const programs = started.flatMap((start) => (start.status === "fulfilled" ? [start.value] : []));
-  try {
-    const failed = started.find((start) => start.status === "rejected");
-    if (failed !== undefined) throw failed.reason;
-    return await new Comparison(programs, version).run(seeds);
-  } finally {
-    await Promise.all(programs.map((program) => program.stop()));
-  }
+  return await new Comparison(programs, version).run(seeds);
 }
 
 /** Both refuse, but we check the caller before the costly checks of a request (docs/migrate/differences.md). */

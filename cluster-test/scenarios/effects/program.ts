@@ -1,6 +1,7 @@
 /** One of the two programs, as a single member. Answers come in a form in which those of both can be equal. */
-import { connectGrpc, type GrpcChannel } from "../../../src/http2/client/client.js";
+import type { GrpcChannel } from "../../../src/http2/client/client.js";
 import { RpcStatus } from "../../../src/http2/rpc.js";
+import { openChannel } from "../../../test/support/clients/open-channel.js";
 import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import { isAtLeast, type ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { type Drawn, password } from "./draw.js";
@@ -12,7 +13,7 @@ const extraArgs = [...flags, "--strict-reconfig-check=false", "--unsafe-no-fsync
 
 export type Answer = Fields | string;
 
-export class Program {
+export class Program implements AsyncDisposable {
   private readonly tokens = new Map<string, string>();
   /** Users who could not log in. Our members answer wrong passwords more and more slowly. */
   private readonly refused = new Map<string, RpcStatus>();
@@ -32,17 +33,7 @@ export class Program {
       count: 1,
       extraArgs: [...extraArgs, ...learners, ...own],
     });
-    const [host, port] = cluster.endpoints[0]!.split(":");
-    const channel = await connectGrpc({
-      host: host!,
-      port: Number(port),
-      tls: undefined,
-      receiveBytesMax: 1 << 24,
-      connectTimeoutMs: 5_000,
-      keepaliveIntervalMs: 60_000,
-      keepaliveTimeoutMs: 60_000,
-    });
-    return new Program(cluster, channel);
+    return new Program(cluster, await openChannel(cluster.endpoint(0)));
   }
 
   async ask({ method, fields, user }: Drawn): Promise<Answer> {
@@ -60,7 +51,7 @@ export class Program {
     }
   }
 
-  async stop(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     this.channel.close();
     await this.cluster.destroy();
   }

@@ -1,5 +1,6 @@
 /** `npm run cluster-test -- effects`: random requests have the same effects as in etcd. */
 import { type EtcdRelease, etcdOf, etcdReleases } from "../../../test/support/tools/go-tools.js";
+import { required } from "../../cluster/prerequisites.js";
 import type { Scenario } from "../scenario.js";
 import { type Binaries, describeDifference, findDifference, requestSeeds, shorten } from "./compare.js";
 
@@ -31,8 +32,7 @@ export const effects: Scenario = {
     "random requests of all kinds, drawn from --seed, have the same answers and the same state in etcd 3.5, 3.6 and 3.7",
   run: async ({ binary, rounds = 20, seed = Date.now() % 1_000_000_000, log }) => {
     for (const release of Object.keys(etcdReleases) as EtcdRelease[]) {
-      const etcd = await etcdOf(release);
-      if ("missing" in etcd) return etcd.missing;
+      const etcd = required(await etcdOf(release));
       for (let round = 0; round < rounds; round++) {
         log(`etcd ${release}, seed ${seed + round}`);
         const options = { seed: seed + round, requests: requestsPerRound, shorterTries: 100 };

@@ -10,18 +10,20 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { DescMethod } from "@bufbuild/protobuf";
 import { utf8Bytes } from "../../../src/base/bytes.js";
 import { type Random, seededRandom } from "../../../src/base/prng.js";
-import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import * as pb from "../../../src/gen/etcdserver.js";
 import { LostStatus } from "../../../src/http2/client/client-call.js";
 import { RpcStatus, StatusCode } from "../../../src/http2/rpc.js";
 import { passingShortage } from "../../../src/memory/data-limit.js";
+import { Cleanup } from "../../../test/support/cleanup.js";
 import { until } from "../../../test/support/clients/raw-client.js";
 import { freePorts } from "../../../test/support/network/ports.js";
-import { TestProcess } from "../../../test/support/processes/child-process.js";
-import { memberArgs, planCluster, RunningMember } from "../../../test/support/processes/cluster.js";
+import { patienceMs } from "../../../test/support/patience.js";
+import { retried } from "../../../test/support/polling.js";
+import type { RunningMember } from "../../../test/support/processes/cluster.js";
+import { MemoryGroup } from "../../../test/support/processes/memory-group.js";
+import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { schema } from "../../../test/support/schema.js";
-import { MemoryGroup } from "../container/memory-group.js";
 import { pick } from "../effects/draw.js";
 import type { Scenario } from "../scenario.js";
 import { type Burst, Crowd } from "./crowd.js";
@@ -29,12 +31,11 @@ import { greedyKeys, largeKey, RequestShape, smallKey } from "./draw.js";
 import { dnsPrefix, floods } from "./floods.js";
 import { addUsers, beModest, deleteGreedyNames, isLoggedOut, User } from "./users.js";
 
-export type Container = Pick<MemoryGroup, "start">;
+export type Container = Pick<MemoryGroup, "prefix">;
 
 /** Needs no rights. The member assumes a container that fits the heap, but nothing kills it beyond that. */
 export function smallHeap(heapMib: number): Container {
-  const env = { NODE_OPTIONS: `--max-old-space-size=${heapMib}` };
-  return { start: (command, args) => new TestProcess(command, args, { env }) };
+  return { prefix: ["env", `NODE_OPTIONS=--max-old-space-size=${heapMib}`] };
 }
 
 export interface GreedyOptions {
@@ -84,58 +85,49 @@ export const greedy: Scenario = {
     const data = { smallKeys: 40_000, largeKeys: 64 };
     const sizes = { bursts: rounds, keyBursts: 10 * rounds, burstBytes: 96 * 2 ** 20, burstMs: 1_000 };
     const groups = await Promise.all(Array.from({ length: members }, () => MemoryGroup.create(256)));
+    await using cleanup = new Cleanup();
     const containers = groups.map((group) => {
-      if (!("missing" in group)) return group;
-      log(`only the heap is limited: ${group.missing}`);
-      return smallHeap(153);
+      if ("missing" in group) {
+        log(`only the heap is limited: ${group.missing}`);
+        return smallHeap(153);
+      }
+      return cleanup.use(group);
     });
-    try {
-      return await runGreedy(binary, { ...data, ...sizes, callsMax: keyCallsMax, seed, containers, log });
-    } finally {
-      for (const group of groups) if (!("missing" in group)) group.remove();
-    }
+    return await runGreedy(binary, { ...data, ...sizes, callsMax: keyCallsMax, seed, containers, log });
   },
 };
 
 export async function runGreedy(binary: ServerBinary, options: GreedyOptions): Promise<GreedyReport> {
   const { containers } = options;
-  const plan = await planCluster(containers.length);
   const flags = ["--bcrypt-cost=4", "--auth-token-ttl=86400"];
   // A single member needs no election, and its requests may take twice this time: enough on a starved machine.
   if (containers.length === 1) flags.push("--election-timeout=50000");
   const dnsPorts = await freePorts(containers.length);
-  const start = () =>
-    plan.members.map(
-      (own, at) =>
-        new RunningMember(
-          own,
-          containers[at]!.start(binary.path, [
-            ...memberArgs(binary, own, plan.members),
-            ...flags,
-            `--dns-listen=127.0.0.1:${dnsPorts[at]}`,
-          ]),
-        ),
-    );
-  const kill = () => Promise.all(members.map(({ process }) => process.kill()));
-  let members = start();
+  await using cluster = await ProcessCluster.launch(binary, {
+    count: containers.length,
+    extraArgs: flags,
+    environment: ({ members }) => ({
+      command: (member, path, args) => {
+        const at = members.indexOf(member);
+        return [...containers[at]!.prefix, path, ...args, `--dns-listen=127.0.0.1:${dnsPorts[at]}`];
+      },
+    }),
+  });
   try {
-    await Promise.all(members.map((member) => member.healthy()));
+    await cluster.allHealthy();
+    const { members } = cluster;
     // Without a quorum, a client would wait forever.
     const report = await Promise.race([load(members[0]!, dnsPorts[0]!, options), ...members.map(failOnExit)]);
-    await Promise.all(members.map((member) => member.healthy()));
-    await kill();
-    members = start();
-    await Promise.all(members.map((member) => member.healthy()));
+    await cluster.allHealthy();
+    await cluster.killAll();
+    await cluster.restartAll();
     return report;
   } catch (cause) {
-    const logs = members.map(
+    const logs = cluster.members.map(
       ({ plan, process }) =>
         `${plan.name}:\n${process.stderr.tail(process.running ? 5 : 30).replace(/(.{300}).+/g, "$1…")}`,
     );
     throw new Error(`seed ${options.seed} failed\n${logs.join("\n")}`, { cause });
-  } finally {
-    await kill();
-    await plan.directory.remove();
   }
 }
 
@@ -157,8 +149,9 @@ async function overload(
   options: GreedyOptions,
 ): Promise<Omit<GreedyReport, "refusals" | "evictions">> {
   const random = seededRandom(options.seed);
-  const logIn = (name: string) => User.connect(member.endpoint, name);
-  const [root, greedyUser, modest] = await Promise.all([logIn("root"), logIn("greedy"), logIn("modest")]);
+  using root = await User.connect(member.endpoint, "root");
+  using greedyUser = await User.connect(member.endpoint, "greedy");
+  using modest = await User.connect(member.endpoint, "modest");
   const order = shuffled(
     random,
     methods.flatMap((method) =>
@@ -193,15 +186,16 @@ async function overload(
       served += crowd.statuses.get("0") ?? 0;
     }
   } finally {
-    for (const each of [...crowds, root, greedyUser, modest]) each.close();
+    for (const crowd of crowds) crowd.close();
   }
   return { methods: methods.length, bursts: order.length, served, modestMsMax };
 }
 
 async function flood(member: RunningMember, dnsPort: number, options: GreedyOptions): Promise<void> {
   const random = seededRandom(options.seed);
-  const logIn = (name: string) => User.connect(member.endpoint, name);
-  const [root, greedyUser, modest] = await Promise.all([logIn("root"), logIn("greedy"), logIn("modest")]);
+  using root = await User.connect(member.endpoint, "root");
+  using greedyUser = await User.connect(member.endpoint, "greedy");
+  using modest = await User.connect(member.endpoint, "modest");
   const target = {
     clientPort: member.plan.clientPort,
     dnsPort,
@@ -222,19 +216,17 @@ async function flood(member: RunningMember, dnsPort: number, options: GreedyOpti
     }
   } finally {
     for (const end of ends) end();
-    for (const user of [root, greedyUser, modest]) user.close();
   }
 }
 
 /** A thousand fill the longest answer over TCP. With ten thousand, what one answer needs outlives the young generation. */
 async function addRecords(root: User, count: number): Promise<void> {
   for (let first = 0; first < count; first += 125) {
-    const success = Array.from({ length: 125 }, (_, at): pb.RequestOp => {
-      const value = utf8Bytes(`{"host":"10.0.0.1","port":${1 + first + at}}`);
-      const put = newMessage(pb.PutRequest, { key: utf8Bytes(`${dnsPrefix}${first + at}`), value });
-      return { request: { $case: "requestPut", value: put } };
-    });
-    await root.call(pb.KVDefinition, "txn", { success });
+    const puts = Array.from({ length: 125 }, (_, at) => ({
+      key: utf8Bytes(`${dnsPrefix}${first + at}`),
+      value: utf8Bytes(`{"host":"10.0.0.1","port":${1 + first + at}}`),
+    }));
+    await root.putAll(puts);
   }
 }
 
@@ -308,8 +300,8 @@ async function freeGreedyNames(member: RunningMember): Promise<boolean> {
   let hasAny = false;
   const isClosed = (error: unknown): boolean => error instanceof LostStatus;
   await repeated(isClosed, async () => {
-    const root = await User.connect(member.endpoint, "root");
-    await deleteGreedyNames(root, () => (hasAny = true)).finally(() => root.close());
+    using root = await User.connect(member.endpoint, "root");
+    await deleteGreedyNames(root, () => (hasAny = true));
   });
   return hasAny;
 }
@@ -330,12 +322,7 @@ function isOverload(error: unknown): boolean {
 
 /** Repeats `work` after the errors that `isPassing` accepts, for a limited time. */
 function repeated(isPassing: (error: unknown) => boolean, work: () => Promise<unknown>): Promise<unknown> {
-  return until(() =>
-    work().then(
-      () => true,
-      (error: unknown) => (isPassing(error) ? false : Promise.reject(error)),
-    ),
-  );
+  return retried(work, { timeoutMs: patienceMs, pauseMs: 20 }, isPassing);
 }
 
 async function needsRefill(root: User, { smallKeys, largeKeys }: GreedyOptions): Promise<boolean> {
@@ -350,11 +337,8 @@ async function refill(root: User, { smallKeys, largeKeys }: GreedyOptions): Prom
   for (let number = 0; number < largeKeys; number++)
     await root.call(pb.KVDefinition, "put", { key: utf8Bytes(largeKey(number)), value });
   for (let first = 0; first < smallKeys; first += 125) {
-    const success = Array.from({ length: 125 }, (_, at): pb.RequestOp => {
-      const put = newMessage(pb.PutRequest, { key: utf8Bytes(smallKey(first + at)), value: utf8Bytes("v") });
-      return { request: { $case: "requestPut", value: put } };
-    });
-    revision = (await root.call(pb.KVDefinition, "txn", { success })).header!.revision;
+    const keys = Array.from({ length: 125 }, (_, at) => utf8Bytes(smallKey(first + at)));
+    revision = (await root.putAll(keys.map((key) => ({ key, value: utf8Bytes("v") })))).header!.revision;
   }
   await root.call(pb.KVDefinition, "compact", { revision });
 }

@@ -25,7 +25,7 @@ export function isLoggedOut(error: unknown): boolean {
 }
 
 /** One connection. It repeats a call only if users changed while the call ran or its token has ended, as all clients of etcd do. */
-export class User {
+export class User implements Disposable {
   token = "";
 
   private constructor(
@@ -66,6 +66,14 @@ export class User {
           throw error;
       }
     }
+  }
+
+  /** Sends the puts in one transaction. */
+  putAll(puts: readonly Partial<pb.PutRequest>[]): Promise<pb.TxnResponse> {
+    const success = puts.map(
+      (put): pb.RequestOp => ({ request: { $case: "requestPut", value: newMessage(pb.PutRequest, put) } }),
+    );
+    return this.call(pb.KVDefinition, "txn", { success });
   }
 
   /** Resolves with the first event of a new watch. */
@@ -113,10 +121,14 @@ export class User {
   close(): void {
     this.channel.close();
   }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
 }
 
 export async function addUsers(endpoint: string): Promise<void> {
-  const anybody = await User.connect(endpoint);
+  using anybody = await User.connect(endpoint);
   const auth = pb.AuthDefinition;
   const ranges = { root: greedyKeys, greedy: greedyKeys, modest: { key: "m", rangeEnd: "n" } };
   for (const [name, { key, rangeEnd }] of Object.entries(ranges)) {
@@ -127,7 +139,6 @@ export async function addUsers(endpoint: string): Promise<void> {
     await anybody.call(auth, "userGrantRole", { user: name, role: name });
   }
   await anybody.call(auth, "authEnable", {});
-  anybody.close();
 }
 
 /** A put, a get, a watch and a lease. Throws if one of them fails. */

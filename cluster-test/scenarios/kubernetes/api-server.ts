@@ -55,7 +55,7 @@ function isPassing(status: number): boolean {
   return status === 429 || status >= 500;
 }
 
-export class KubeApiServer {
+export class KubeApiServer implements AsyncDisposable {
   private readonly agent: Agent;
 
   private constructor(
@@ -124,16 +124,10 @@ export class KubeApiServer {
   ask(method: Method, path: string, body?: object): Promise<KubeAnswer> {
     return new Promise((resolve, reject) => {
       const sent = request(this.url(path), this.options(method, requestMsMax), (response) => {
-        response.setEncoding("utf8");
-        let text = "";
-        response.on("data", (part: string) => {
-          text += part;
-        });
-        response.once("error", reject);
-        response.once("end", () => {
-          const isJson = response.headers["content-type"]?.startsWith("application/json") === true;
-          resolve({ status: response.statusCode ?? 0, body: isJson ? JSON.parse(text) : text });
-        });
+        const isJson = response.headers["content-type"]?.startsWith("application/json") === true;
+        textOf(response)
+          .then((text) => ({ status: response.statusCode ?? 0, body: isJson ? JSON.parse(text) : text }))
+          .then(resolve, reject);
       });
       sent.once("timeout", () => sent.destroy(new Error(`${method} ${path}: no answer`)));
       sent.once("error", reject);
@@ -224,6 +218,10 @@ export class KubeApiServer {
     this.agent.destroy();
     await this.process.stop(stopMsMax);
     await this.directory.remove();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
   }
 
   private async watchOnce<Item>(

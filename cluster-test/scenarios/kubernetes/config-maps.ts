@@ -27,7 +27,7 @@ export interface History {
   readonly stored: ReadonlyMap<string, string>;
 }
 
-export class ConfigMaps {
+export class ConfigMaps implements Disposable {
   private readonly changes: Change[] = [];
   private readonly events: KubeWatchEvent[] = [];
   private readonly watching = new AbortController();
@@ -72,6 +72,10 @@ export class ConfigMaps {
   stop(): void {
     this.stopped = true;
     this.watching.abort();
+  }
+
+  [Symbol.dispose](): void {
+    this.stop();
   }
 
   private async run(client: number): Promise<void> {

@@ -10,6 +10,7 @@ import { ProcessCluster } from "../../../test/support/processes/process-cluster.
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import type { KubernetesPrograms } from "../../../test/support/tools/kubernetes.js";
 import { within } from "../../../test/support/within.js";
+import { verifyAgreement } from "../../checkers/verify.js";
 import { delaySyncs, stalledSyncMs, straceRefusal } from "../../faults/degradations.js";
 import { KubeApiServer } from "./api-server.js";
 import { ConfigMaps } from "./config-maps.js";
@@ -18,7 +19,6 @@ import { Fleet, type FleetSize } from "./fleet.js";
 import { Kwok, type KwokProgram } from "./kwok.js";
 import type { LeadFigures } from "./leads.js";
 import { checkOutcome } from "./outcome.js";
-import { agree } from "./run.js";
 
 export interface DayOptions {
   /** The server that the members begin with. */
@@ -86,21 +86,13 @@ const serverArgs = [
 ];
 
 export async function runDay(options: DayOptions): Promise<DayReport> {
-  const cluster = await ProcessCluster.start(options.first, { count: 3 });
-  try {
-    const program = options.kubernetes.paths["kube-apiserver"];
-    const server = await KubeApiServer.start(program, cluster.endpoints, { args: serverArgs });
-    let report: Omit<DayReport, "revision">;
-    try {
-      report = await new Day(cluster, server, await server.writeKubeconfig(), options).run();
-    } finally {
-      // It compacts the store, which would change the hashes.
-      await server.stop();
-    }
-    return { ...report, revision: await agree(cluster) };
-  } finally {
-    await cluster.destroy();
-  }
+  await using cluster = await ProcessCluster.start(options.first, { count: 3 });
+  const program = options.kubernetes.paths["kube-apiserver"];
+  await using server = await KubeApiServer.start(program, cluster.endpoints, { args: serverArgs });
+  const report = await new Day(cluster, server, await server.writeKubeconfig(), options).run();
+  // It compacts the store, which would change the hashes.
+  await server.stop();
+  return { ...report, revision: await verifyAgreement(cluster) };
 }
 
 class Day {
@@ -147,7 +139,7 @@ class Day {
   /** Returns the number of acknowledged changes of ConfigMaps. Throws if one is lost. */
   private async rollWithFaults(): Promise<number> {
     const { cluster, fleet } = this;
-    const maps = await ConfigMaps.start(this.server, 1);
+    using maps = await ConfigMaps.start(this.server, 1);
     let isOver = false;
     const rolling = fleet.rollWhile(() => !isOver);
     const progress = (): Promise<void> =>
@@ -169,7 +161,6 @@ class Day {
       return changes;
     } finally {
       isOver = true;
-      maps.stop();
     }
   }
 

@@ -39,6 +39,10 @@ export interface Lease extends KubeObject {
   readonly spec: { readonly holderIdentity?: string; readonly renewTime?: string };
 }
 
+export function versionsOf(objects: readonly KubeObject[]): ReadonlyMap<string, string> {
+  return new Map(objects.map(({ metadata }) => [metadata.name, `${metadata.resourceVersion}`]));
+}
+
 /** Throws at the first name that has another value in `found` than in `expected`, or that only one of them has. */
 export function compareObjects(
   what: string,

@@ -1,5 +1,5 @@
 /** Judges the nodes, deployments and pods at the end of a day. */
-import { compareObjects, type Deployment, type KubeObject, type Pod } from "./objects.js";
+import { compareObjects, type Deployment, type KubeObject, type Pod, versionsOf } from "./objects.js";
 
 /** One collection, seen in three ways. */
 export interface Views<Item> {
@@ -33,10 +33,6 @@ export function isComplete({ metadata, spec, status }: Deployment): boolean {
 
 export function rollOf({ spec }: Deployment): string {
   return spec.template.metadata.labels.roll ?? "none";
-}
-
-function versionsOf(objects: readonly KubeObject[]): ReadonlyMap<string, string> {
-  return new Map(objects.map(({ metadata }) => [metadata.name, `${metadata.resourceVersion}`]));
 }
 
 /** Throws if something acknowledged is lost, if a deployment is not complete, or if list, watch and store differ. */

@@ -2,11 +2,12 @@
  * An API server of Kubernetes works on while its members are killed. Nothing that it acknowledged is lost, and no event. Its traces go
  * on in the members.
  */
-import { setTimeout as delay } from "node:timers/promises";
+import { deferred } from "../../../test/support/cleanup.js";
 import { type SeenSpan, TraceCollector } from "../../../test/support/network/trace-collector.js";
+import { poll } from "../../../test/support/polling.js";
 import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
-import { verifyHashes, verifyRevision } from "../../checkers/verify.js";
+import { verifyAgreement } from "../../checkers/verify.js";
 import { KubeApiServer } from "./api-server.js";
 import { ConfigMaps } from "./config-maps.js";
 
@@ -38,53 +39,44 @@ export async function runKubernetes(
   { program, clients, rounds, changesBetween, log }: KubernetesOptions,
 ): Promise<KubernetesReport> {
   const collector = await TraceCollector.start();
+  await using _collector = deferred(() => collector.close());
   const extraArgs = ["--enable-distributed-tracing", `--distributed-tracing-address=${collector.address}`];
-  const cluster = await ProcessCluster.start(binary, { count: 3, extraArgs });
-  let server: KubeApiServer | undefined;
-  let maps: ConfigMaps | undefined;
-  try {
-    server = await KubeApiServer.start(program, cluster.endpoints, {
-      args: [`--event-ttl=${eventSeconds}s`, "--etcd-compaction-interval=20s"],
-      collector: collector.address,
-    });
-    log("the API server is ready");
-    const eventPath = await createEvent(server);
-    log(`a request and its way through a member: ${(await untilTraced(collector)).join(" > ")}`);
-    maps = await ConfigMaps.start(server, clients);
-    for (let round = 0; round < rounds; round++) {
-      const leader = await cluster.leader();
-      const at = round % 2 === 0 ? leader : cluster.others(leader)[0]!;
-      await cluster.kill(at);
-      log(`${cluster.plan(at).name} was killed${at === leader ? ", the leader" : ""}`);
-      await maps.write(`round-${round}-without-a-member`, changesBetween);
-      cluster.restart(at);
-      await cluster.healthy(at);
-      await maps.write(`round-${round}-with-all`, changesBetween);
-    }
-    const changes = await maps.check();
-    await untilGone(server, eventPath);
-    // It compacts the store, which would change the hashes.
-    await server.stop();
-    server = undefined;
-    return { changes, revision: await agree(cluster) };
-  } finally {
-    maps?.stop();
-    await server?.stop();
-    await cluster.destroy();
-    await collector.close();
+  await using cluster = await ProcessCluster.start(binary, { count: 3, extraArgs });
+  await using server = await KubeApiServer.start(program, cluster.endpoints, {
+    args: [`--event-ttl=${eventSeconds}s`, "--etcd-compaction-interval=20s"],
+    collector: collector.address,
+  });
+  log("the API server is ready");
+  const eventPath = await createEvent(server);
+  log(`a request and its way through a member: ${(await untilTraced(collector)).join(" > ")}`);
+  using maps = await ConfigMaps.start(server, clients);
+  for (let round = 0; round < rounds; round++) {
+    const leader = await cluster.leader();
+    const at = round % 2 === 0 ? leader : cluster.others(leader)[0]!;
+    await cluster.kill(at);
+    log(`${cluster.plan(at).name} was killed${at === leader ? ", the leader" : ""}`);
+    await maps.write(`round-${round}-without-a-member`, changesBetween);
+    cluster.restart(at);
+    await cluster.healthy(at);
+    await maps.write(`round-${round}-with-all`, changesBetween);
   }
+  const changes = await maps.check();
+  await untilGone(server, eventPath);
+  // It compacts the store, which would change the hashes.
+  await server.stop();
+  return { changes, revision: await verifyAgreement(cluster) };
 }
 
 /** Waits until a write can be followed from its request to the API server into the log of a member. Returns the names of the spans. */
 async function untilTraced({ spans }: TraceCollector): Promise<readonly string[]> {
-  const deadline = Date.now() + traceMsMax;
-  while (Date.now() < deadline) {
-    const ways = spans.filter(({ name }) => name === "sync the log").map((span) => wayTo(spans, span));
-    const found = ways.find((way) => way.some(({ name }) => name.startsWith("POST /api/")));
-    if (found !== undefined) return found.map(({ name }) => name);
-    await delay(eventPollMs);
-  }
-  throw new Error("no trace of the API server goes on in a member");
+  const find = () =>
+    spans
+      .filter(({ name }) => name === "sync the log")
+      .map((span) => wayTo(spans, span))
+      .find((way) => way.some(({ name }) => name.startsWith("POST /api/")));
+  const patience = { timeoutMs: traceMsMax, pauseMs: eventPollMs };
+  const way = await poll(find, patience, () => "no trace of the API server goes on in a member");
+  return way.map(({ name }) => name);
 }
 
 /** The spans from the first one of the trace down to `span`. Empty while one of them is still to come. */
@@ -107,17 +99,6 @@ async function createEvent(server: KubeApiServer): Promise<string> {
 }
 
 async function untilGone(server: KubeApiServer, path: string): Promise<void> {
-  const deadline = Date.now() + eventMsMax;
-  while ((await server.ask("GET", path)).status !== 404) {
-    if (Date.now() > deadline) throw new Error("an event outlived its lease");
-    await delay(eventPollMs);
-  }
-}
-
-/** Returns the revision at which all members have the same data. */
-export async function agree(cluster: ProcessCluster): Promise<number> {
-  await using client = cluster.connect();
-  const revision = await verifyRevision(client, 0);
-  await verifyHashes(client, cluster.endpoints, revision);
-  return revision;
+  const isGone = async () => (await server.ask("GET", path)).status === 404;
+  await poll(isGone, { timeoutMs: eventMsMax, pauseMs: eventPollMs }, () => "an event outlived its lease");
 }

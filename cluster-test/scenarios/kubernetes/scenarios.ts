@@ -1,10 +1,10 @@
 /** The scenarios with programs of Kubernetes. */
-
-import { buildRelease, findCommit } from "../../../test/support/processes/old-release.js";
-import { findProgram, type ServerBinary } from "../../../test/support/processes/server-binary.js";
+import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { lastRelease } from "../../../test/support/releases.js";
 import { etcdOf } from "../../../test/support/tools/go-tools.js";
 import { kubernetesPrograms } from "../../../test/support/tools/kubernetes.js";
+import { required, requirePrograms } from "../../cluster/prerequisites.js";
+import { releaseOf } from "../../cluster/programs.js";
 import type { Scenario } from "../scenario.js";
 import { controllerNames } from "./controllers.js";
 import { type DayReport, runDay } from "./day.js";
@@ -19,8 +19,7 @@ export const kubernetes: Scenario = {
   about:
     "members are killed under an API server of Kubernetes: no acknowledged change and no event of a watch is lost",
   run: async ({ binary, rounds, log }) => {
-    const programs = await kubernetesPrograms();
-    if ("missing" in programs) return programs.missing;
+    const programs = required(await kubernetesPrograms());
     log(`Kubernetes ${programs.version}`);
     const program = programs.paths["kube-apiserver"];
     return runKubernetes(binary, { program, clients: 6, rounds: rounds ?? 6, changesBetween: 50, log });
@@ -32,8 +31,7 @@ export const kubeFailover: Scenario = {
   about:
     "an API server of Kubernetes and npm's etcd3 list a primary and its standby: neither notices a switchover, both continue after a failover, and the compactor too",
   run: async ({ binary, members = 3, log }) => {
-    const programs = await kubernetesPrograms();
-    if ("missing" in programs) return programs.missing;
+    const programs = required(await kubernetesPrograms());
     log(`Kubernetes ${programs.version}`);
     return runTwoSites(binary, { program: programs.paths["kube-apiserver"], members, log });
   },
@@ -44,20 +42,16 @@ export const kubeDay: Scenario = {
   about:
     "deployments roll on so many nodes as rounds (default: 200) while members are restarted, killed and upgraded: nothing is lost, controllers keep their lead as with etcd, and also while the leader's disk stalls",
   run: async ({ binary, rounds = 200, from = lastRelease.commit, log }) => {
-    if (findProgram("go") === undefined) return "go is not in PATH";
-    const commit = findCommit(from);
-    if ("missing" in commit) return commit.missing;
-    const programs = await kubernetesPrograms();
-    if ("missing" in programs) return programs.missing;
+    requirePrograms("go");
+    const programs = required(await kubernetesPrograms());
     log(`building ${from}, and etcd and kwok, which take minutes the first time`);
-    const etcd = await etcdOf("3.7");
-    if ("missing" in etcd) return etcd.missing;
+    const old = await releaseOf(from);
+    const etcd = required(await etcdOf("3.7"));
     const size = fleetOf(rounds);
     const common = { kubernetes: programs, kwok: await kwokProgram(), size };
     const day = (name: string, first: ServerBinary, upgraded: ServerBinary): Promise<DayReport> =>
       runDay({ ...common, first, upgraded, log: (line) => log(`${name}, ${line}`) });
     log(`Kubernetes ${programs.version}, ${size.nodes} nodes, ${size.deployments * size.replicas} pods`);
-    const old = await buildRelease(commit.hash);
     const ours = await day("quorate", old, binary);
     const theirs = await day("etcd", etcd, etcd);
     log(

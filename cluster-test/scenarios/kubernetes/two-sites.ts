@@ -4,6 +4,7 @@
  * seen. After each, the compactor of the API server must compact again.
  */
 import type { QuorateClient } from "../../../src/client/index.js";
+import { Cleanup, deferred } from "../../../test/support/cleanup.js";
 import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { patienceMs, within } from "../../../test/support/within.js";
@@ -12,7 +13,7 @@ import { caughtUp, switchOver } from "../standby/standby.js";
 import { KubeApiServer } from "./api-server.js";
 import { ConfigMaps } from "./config-maps.js";
 import { Mirror } from "./mirror.js";
-import { compareObjects, type KubeObject } from "./objects.js";
+import { compareObjects, type KubeObject, versionsOf } from "./objects.js";
 
 export interface TwoSitesOptions {
   /** Path of kube-apiserver. */
@@ -47,7 +48,7 @@ const compactorKey = "compact_rev_key";
 const compactorFailure = /compact failed/;
 
 export async function runTwoSites(binary: ServerBinary, options: TwoSitesOptions): Promise<TwoSitesReport> {
-  const undo: (() => unknown)[] = [];
+  await using cleanup = new Cleanup();
   const startSite = async (primary?: Site): Promise<Site> => {
     const extraArgs = [
       "--standby-forward",
@@ -59,39 +60,29 @@ export async function runTwoSites(binary: ServerBinary, options: TwoSitesOptions
       extraArgs,
       isStandby: true,
     });
-    const client = members.connect();
-    undo.push(
-      () => members.destroy(),
-      () => client.close(),
-    );
-    return { members, client };
+    return { members: cleanup.use(members), client: cleanup.use(members.connect()) };
   };
-  try {
-    const a = await startSite();
-    const b = await startSite(a);
-    await caughtUp(b.client);
-    const endpoints = [...a.members.endpoints, ...b.members.endpoints];
-    const server = await KubeApiServer.start(options.program, endpoints, {
-      args: ["--etcd-compaction-interval=3s"],
-    });
-    undo.push(() => server.stop());
-    const etcd3 = await Etcd3Writer.start(endpoints);
-    undo.push(() => etcd3.stop());
-    const watching = new AbortController();
-    undo.push(() => watching.abort());
-    const run = new TwoSitesRun({
-      server,
-      etcd3,
-      mirror: new Mirror(server, path, watching.signal),
-      log: options.log,
-    });
-    const changes = await run.switchOver(a, b);
-    const failover = await run.failOver(b, a);
-    const failoverWithLoss = await run.failOverWithLoss(a, b);
-    return { changes, failover, failoverWithLoss, etcd3Puts: etcd3.puts };
-  } finally {
-    for (const step of undo.reverse()) await step();
-  }
+  const a = await startSite();
+  const b = await startSite(a);
+  await caughtUp(b.client);
+  const endpoints = [...a.members.endpoints, ...b.members.endpoints];
+  await using server = await KubeApiServer.start(options.program, endpoints, {
+    args: ["--etcd-compaction-interval=3s"],
+  });
+  const etcd3 = await Etcd3Writer.start(endpoints);
+  await using _etcd3 = deferred(() => etcd3.stop());
+  const watching = new AbortController();
+  await using _watching = deferred(() => watching.abort());
+  const run = new TwoSitesRun({
+    server,
+    etcd3,
+    mirror: new Mirror(server, path, watching.signal),
+    log: options.log,
+  });
+  const changes = await run.switchOver(a, b);
+  const failover = await run.failOver(b, a);
+  const failoverWithLoss = await run.failOverWithLoss(a, b);
+  return { changes, failover, failoverWithLoss, etcd3Puts: etcd3.puts };
 }
 
 interface Clients {
@@ -110,24 +101,20 @@ class TwoSitesRun {
   /** No client may notice it. Returns the number of changes that were checked. */
   async switchOver(primary: Site, standby: Site): Promise<number> {
     const { server, etcd3, log } = this.clients;
-    const maps = await ConfigMaps.start(server, 4);
-    try {
-      await this.compacted(primary);
-      await maps.write("before", 50);
-      await switchOver(standby.client);
-      await maps.write("after", 50);
-      await this.compacted(standby);
-      const changes = await maps.check();
-      await etcd3.served();
-      const failures = [...etcd3.failures, ...server.logged(compactorFailure)];
-      if (failures.length > 0) throw new Error(`clients noticed the switchover:\n${failures.join("\n")}`);
-      log(
-        `switchover: ${changes} changes and their events are there, no compaction and no put of etcd3 failed`,
-      );
-      return changes;
-    } finally {
-      maps.stop();
-    }
+    using maps = await ConfigMaps.start(server, 4);
+    await this.compacted(primary);
+    await maps.write("before", 50);
+    await switchOver(standby.client);
+    await maps.write("after", 50);
+    await this.compacted(standby);
+    const changes = await maps.check();
+    await etcd3.served();
+    const failures = [...etcd3.failures, ...server.logged(compactorFailure)];
+    if (failures.length > 0) throw new Error(`clients noticed the switchover:\n${failures.join("\n")}`);
+    log(
+      `switchover: ${changes} changes and their events are there, no compaction and no put of etcd3 failed`,
+    );
+    return changes;
   }
 
   async failOver(primary: Site, standby: Site): Promise<Recovery> {
@@ -200,8 +187,4 @@ class TwoSitesRun {
     };
     await within(patienceMs(1), `a compaction above revision ${revision}`, dropped());
   }
-}
-
-function versionsOf(objects: readonly KubeObject[]): ReadonlyMap<string, string> {
-  return new Map(objects.map(({ metadata }) => [metadata.name, metadata.resourceVersion!]));
 }

@@ -3,6 +3,7 @@
  * lead, and leaders are killed, paused and cut off. Then it goes back to etcd in the same way.
  */
 import { connect, type QuorateClient } from "../../../src/client/index.js";
+import { startAll } from "../../../test/support/cleanup.js";
 import {
   type ClusterPlan,
   clientEndpoint,
@@ -16,7 +17,8 @@ import type { EtcdRelease } from "../../../test/support/tools/go-tools.js";
 import { within } from "../../../test/support/within.js";
 import { verifySameState } from "../../checkers/same-state.js";
 import { accepted } from "../../cluster/changing-members.js";
-import { Links, type Route } from "../../faults/network/links.js";
+import { routesOf } from "../../faults/degradations.js";
+import { Links } from "../../faults/network/links.js";
 import { UpgradeLoad } from "../../workloads/upgrade-load.js";
 
 /** "cut": the leader reaches no other member, and none reaches it. */
@@ -64,7 +66,7 @@ export async function runMixed(ours: ServerBinary, options: MixedOptions): Promi
     return { remove: async () => links?.close() };
   };
   const network = options.faults.includes("cut") ? { behindRelays: true, environment: relays } : {};
-  const cluster: ProcessCluster = await startMixed(
+  await using cluster: ProcessCluster = await startMixed(
     etcd.binary,
     size,
     size + comers.length,
@@ -80,8 +82,6 @@ export async function runMixed(ours: ServerBinary, options: MixedOptions): Promi
     // Tells more than the call that found nobody there.
     cluster.expectAllRun();
     throw error;
-  } finally {
-    await cluster.destroy();
   }
 }
 
@@ -192,16 +192,8 @@ class MixedRun {
       case "pause":
         process.signal("SIGSTOP");
         return () => process.signal("SIGCONT");
-      case "cut": {
-        const one = this.cluster.plans.indexOf(member);
-        const others = [...this.cluster.plans.keys()].filter((at) => at !== one);
-        return this.links!.cut(
-          others.flatMap((other): readonly Route[] => [
-            [one, other],
-            [other, one],
-          ]),
-        );
-      }
+      case "cut":
+        return this.links!.cut(routesOf(this.cluster, this.cluster.plans.indexOf(member)));
     }
   }
 
@@ -211,8 +203,8 @@ class MixedRun {
   }
 
   private async lead(member: MemberPlan): Promise<void> {
-    const clients = this.members.map((one) => connectTo([one]));
-    await lead(member, clients).finally(() => Promise.all(clients.map((client) => client.close())));
+    await using clients = await startAll(this.members, async (one) => connectTo([one]));
+    await lead(member, clients);
   }
 }
 

@@ -74,11 +74,11 @@ export async function runTakeover(
   options: TakeoverOptions,
 ): Promise<readonly TakeoverReport[]> {
   const { etcd, guards, log, route = ["quorate", "etcd"] } = options;
-  const directory = await makeTempDir("tokens");
+  await using directory = await makeTempDir("tokens");
   const tokens = guards === "jwt" ? await signedTokens(directory.path) : "--auth-token=simple";
   const flags = [quotaFlag, ...(guards === undefined ? [] : ["--peer-cert-allowed-cn=server", tokens])];
   const withTls = guards !== undefined;
-  const cluster = await startMixed(etcd, size, (1 + route.length) * size, flags, {
+  await using cluster = await startMixed(etcd, size, (1 + route.length) * size, flags, {
     tls: withTls ? "mutual" : undefined,
   });
   const [admin, user] = withTls ? [root, app] : [];
@@ -96,30 +96,25 @@ export async function runTakeover(
     underLoad({ ...accessTo([...old, ...comers]), auth: user }, { ...options, startRevision }, () =>
       take(cluster, [old, comers], { ...to, memberFlags: flags }, options),
     );
-  try {
-    const initialMembers = group(0).map((member) => cluster.clientOf(member));
-    await fill(initialMembers, options);
-    if (withTls) await addUsers(initialMembers[0]!, loadPrefix);
-    log(`${options.keys} keys are written`);
-    const reports: TakeoverReport[] = [];
-    for (const [at, program] of route.entries()) {
-      const old = group(at);
-      const comers = group(at + 1);
-      // A removed member ends. The disk may have no room for the data of all groups.
-      for (const member of old)
-        void cluster.running
-          .get(member)!
-          .process.exited.then(() => rm(member.dataDir, { recursive: true, force: true }));
-      const { kv } = cluster.clientOf(old[0]!, admin);
-      const { header } = await kv.delete(loadPrefix, { prefix: true });
-      reports.push(await move(old, comers, Number(header!.revision) + 1, targets[program]));
-      await verifySameState(comers, admin);
-    }
-    return reports;
-  } finally {
-    await cluster.destroy();
-    await directory.remove();
+  const initialMembers = group(0).map((member) => cluster.clientOf(member));
+  await fill(initialMembers, options);
+  if (withTls) await addUsers(initialMembers[0]!, loadPrefix);
+  log(`${options.keys} keys are written`);
+  const reports: TakeoverReport[] = [];
+  for (const [at, program] of route.entries()) {
+    const old = group(at);
+    const comers = group(at + 1);
+    // A removed member ends. The disk may have no room for the data of all groups.
+    for (const member of old)
+      void cluster.running
+        .get(member)!
+        .process.exited.then(() => rm(member.dataDir, { recursive: true, force: true }));
+    const { kv } = cluster.clientOf(old[0]!, admin);
+    const { header } = await kv.delete(loadPrefix, { prefix: true });
+    reports.push(await move(old, comers, Number(header!.revision) + 1, targets[program]));
+    await verifySameState(comers, admin);
   }
+  return reports;
 }
 
 async function fill(clients: readonly QuorateClient[], options: TakeoverOptions): Promise<void> {
@@ -179,38 +174,34 @@ export async function runStayingTakeover(
   ours: ServerBinary,
   { etcd, log }: Pick<TakeoverOptions, "etcd" | "log">,
 ): Promise<void> {
-  const cluster = await startMixed(etcd, size, size);
-  try {
-    const client = cluster.clientOf(cluster.plans[0]!);
-    for (let round = 0; round < 2; round++) {
-      for (let key = 0; key < 100; key++) await client.kv.put(`key/${key}`, `${round}`);
-      const { header } = await client.kv.delete("key/0");
-      await client.kv.compact(header!.revision, { physical: true });
-    }
-    const comers = cluster.plans.map((member, at) => ({
-      ...member,
-      name: `q${at + 1}`,
-      dataDir: `${member.dataDir}-new`,
-    }));
-    const to = { program: "quorate server", binary: ours, flags: [], memberFlags: [] };
-    const lines: string[] = [];
-    const noted = (line: string): void => {
-      lines.push(line);
-      log(line);
-    };
-    await take(cluster, [cluster.plans, comers], to, { log: noted });
-    for (const { name } of cluster.plans)
-      if (!lines.some((line) => line.startsWith(`Comparing the data of ${name} and `)))
-        throw new Error(`${name} left before its data was compared`);
-    const { kv } = cluster.clientOf(comers[0]!);
-    // Members that compacted the newest revision themselves give another hash of it.
-    await kv.put("key/0", "after the move");
-    await verifySameState(comers);
-    const { count } = await kv.get("key/", { prefix: true });
-    if (count !== 100n) throw new Error(`${count} keys of 100 are there`);
-  } finally {
-    await cluster.destroy();
+  await using cluster = await startMixed(etcd, size, size);
+  const client = cluster.clientOf(cluster.plans[0]!);
+  for (let round = 0; round < 2; round++) {
+    for (let key = 0; key < 100; key++) await client.kv.put(`key/${key}`, `${round}`);
+    const { header } = await client.kv.delete("key/0");
+    await client.kv.compact(header!.revision, { physical: true });
   }
+  const comers = cluster.plans.map((member, at) => ({
+    ...member,
+    name: `q${at + 1}`,
+    dataDir: `${member.dataDir}-new`,
+  }));
+  const to = { program: "quorate server", binary: ours, flags: [], memberFlags: [] };
+  const lines: string[] = [];
+  const noted = (line: string): void => {
+    lines.push(line);
+    log(line);
+  };
+  await take(cluster, [cluster.plans, comers], to, { log: noted });
+  for (const { name } of cluster.plans)
+    if (!lines.some((line) => line.startsWith(`Comparing the data of ${name} and `)))
+      throw new Error(`${name} left before its data was compared`);
+  const { kv } = cluster.clientOf(comers[0]!);
+  // Members that compacted the newest revision themselves give another hash of it.
+  await kv.put("key/0", "after the move");
+  await verifySameState(comers);
+  const { count } = await kv.get("key/", { prefix: true });
+  if (count !== 100n) throw new Error(`${count} keys of 100 are there`);
 }
 
 /** Throws if anything else went wrong. */

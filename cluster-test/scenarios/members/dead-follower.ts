@@ -39,73 +39,59 @@ export async function runDeadFollower(
   options: DeadFollowerOptions,
 ): Promise<DeadFollowerReport> {
   const { rounds, measureMs } = options;
-  const cluster = await ProcessCluster.start(binary, { count: 3 });
-  let writers: Writers | undefined;
-  try {
-    const leader = await cluster.leader();
-    const [dead, alive] = cluster.others(leader);
-    // All writers use the leader, so that they need not reconnect when the follower is killed.
-    writers = new Writers({ endpoints: [cluster.endpoint(leader)] }, { count: 32, valueBytes: 256 });
-    await writers.acknowledge(warmUpPuts);
-    const allUp: number[] = [];
-    const oneDead: number[] = [];
-    let memoryBefore = 0;
-    for (let round = 1; round <= rounds; round++) {
-      allUp.push(await putsPerSecond(writers, measureMs));
-      await cluster.kill(dead!);
-      oneDead.push(await putsPerSecond(writers, measureMs));
-      const memory = residentMib(cluster.process(alive!).pid);
-      if (round === 1) memoryBefore = memory;
-      options.log(`round ${round}: ${allUp.at(-1)} puts/s, one dead ${oneDead.at(-1)} puts/s, ${memory} MiB`);
-      cluster.restart(dead!);
-      await cluster.healthy(dead!);
-    }
-    const growthMib = residentMib(cluster.process(alive!).pid) - memoryBefore;
-    await writers.stop();
-    await verifyCluster(cluster, writers, 0);
-    const ratio = median(oneDead) / median(allUp);
-    const report = {
-      putsPerSecondAllUp: Math.round(median(allUp)),
-      putsPerSecondOneDead: Math.round(median(oneDead)),
-      ratio,
-      growthMib,
-      writesBackMs: await writesBackMs(cluster),
-    };
-    if (ratio < options.throughputRatioMin)
-      throw new Error(`a dead follower costs throughput: ${JSON.stringify(report)}`);
-    if (growthMib > options.growthMibMax) throw new Error(`memory grows: ${JSON.stringify(report)}`);
-    if (report.writesBackMs > options.writesBackMsMax)
-      throw new Error(`writes were back late: ${JSON.stringify(report)}`);
-    return report;
-  } finally {
-    await writers?.stop();
-    await cluster.destroy();
+  await using cluster = await ProcessCluster.start(binary, { count: 3 });
+  const leader = await cluster.leader();
+  const [dead, alive] = cluster.others(leader);
+  // All writers use the leader, so that they need not reconnect when the follower is killed.
+  await using writers = new Writers(
+    { endpoints: [cluster.endpoint(leader)] },
+    { count: 32, valueBytes: 256 },
+  );
+  await writers.acknowledge(warmUpPuts);
+  const allUp: number[] = [];
+  const oneDead: number[] = [];
+  let memoryBefore = 0;
+  for (let round = 1; round <= rounds; round++) {
+    allUp.push(await writers.rateDuring(delay(measureMs)));
+    await cluster.kill(dead!);
+    oneDead.push(await writers.rateDuring(delay(measureMs)));
+    const memory = residentMib(cluster.process(alive!).pid);
+    if (round === 1) memoryBefore = memory;
+    options.log(`round ${round}: ${allUp.at(-1)} puts/s, one dead ${oneDead.at(-1)} puts/s, ${memory} MiB`);
+    cluster.restart(dead!);
+    await cluster.healthy(dead!);
   }
+  const growthMib = residentMib(cluster.process(alive!).pid) - memoryBefore;
+  await writers.stop();
+  await verifyCluster(cluster, writers, 0);
+  const ratio = median(oneDead) / median(allUp);
+  const report = {
+    putsPerSecondAllUp: Math.round(median(allUp)),
+    putsPerSecondOneDead: Math.round(median(oneDead)),
+    ratio,
+    growthMib,
+    writesBackMs: await writesBackMs(cluster),
+  };
+  if (ratio < options.throughputRatioMin)
+    throw new Error(`a dead follower costs throughput: ${JSON.stringify(report)}`);
+  if (growthMib > options.growthMibMax) throw new Error(`memory grows: ${JSON.stringify(report)}`);
+  if (report.writesBackMs > options.writesBackMsMax)
+    throw new Error(`writes were back late: ${JSON.stringify(report)}`);
+  return report;
 }
 
 /** The time from the death of the leader to the next acknowledged put. */
 async function writesBackMs(cluster: ProcessCluster): Promise<number> {
-  const writers = new Writers(cluster.access, { count: 8, valueBytes: 256 });
-  try {
-    await writers.acknowledge(putsBeforeDeath);
-    const leader = await cluster.leader();
-    await cluster.kill(leader);
-    const killedMs = performance.now();
-    await writers.acknowledge(1);
-    const backMs = Math.round(performance.now() - killedMs);
-    cluster.restart(leader);
-    await cluster.healthy(leader);
-    await writers.stop();
-    await verifyCluster(cluster, writers, 0);
-    return backMs;
-  } finally {
-    await writers.stop();
-  }
-}
-
-async function putsPerSecond(writers: Writers, measureMs: number): Promise<number> {
-  const before = writers.acknowledged.length;
-  const startedMs = performance.now();
-  await delay(measureMs);
-  return Math.round((1_000 * (writers.acknowledged.length - before)) / (performance.now() - startedMs));
+  await using writers = new Writers(cluster.access, { count: 8, valueBytes: 256 });
+  await writers.acknowledge(putsBeforeDeath);
+  const leader = await cluster.leader();
+  await cluster.kill(leader);
+  const killedMs = performance.now();
+  await writers.acknowledge(1);
+  const backMs = Math.round(performance.now() - killedMs);
+  cluster.restart(leader);
+  await cluster.healthy(leader);
+  await writers.stop();
+  await verifyCluster(cluster, writers, 0);
+  return backMs;
 }

@@ -19,26 +19,10 @@ export interface RenewalOptions extends CleanRestartOptions, OwnLoadOptions {
 const stepMs = 1_500;
 
 export async function runRenewal(binary: ServerBinary, options: RenewalOptions): Promise<LoadReport> {
-  const users = await Users.prepare("signed");
-  try {
-    const { args: extraArgs } = users;
-    const cluster = await ProcessCluster.start(binary, { count: 3, tls: "renewable", extraArgs });
-    try {
-      await users.add(cluster, ["own"]);
-      return await renewUnderLoad(cluster, users, options);
-    } finally {
-      await cluster.destroy();
-    }
-  } finally {
-    await users.remove();
-  }
-}
-
-async function renewUnderLoad(
-  cluster: ProcessCluster,
-  users: Users,
-  options: RenewalOptions,
-): Promise<LoadReport> {
+  await using users = await Users.prepare("signed");
+  const extraArgs = users.args;
+  await using cluster = await ProcessCluster.start(binary, { count: 3, tls: "renewable", extraArgs });
+  await users.add(cluster, ["own"]);
   const load = new OwnClientLoad(users.accessOf("own", cluster.access), options);
   try {
     for (let round = 1; round <= options.rounds; round++) {

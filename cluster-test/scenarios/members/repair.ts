@@ -36,7 +36,7 @@ const repairMsMax = 120_000;
 const snapshotCount = "200";
 
 export async function runRepairs(binary: ServerBinary, options: RepairOptions): Promise<RepairReport> {
-  const cluster = await ProcessCluster.start(binary, {
+  await using cluster = await ProcessCluster.start(binary, {
     count: options.members,
     extraArgs: [
       "--corrupt-check-time=1s",
@@ -44,28 +44,23 @@ export async function runRepairs(binary: ServerBinary, options: RepairOptions): 
       "--snapshot-catchup-entries=100",
     ],
   });
-  const writers = new Writers(cluster.access, { count: 4, valueBytes: options.valueBytes });
-  try {
-    let revision = 0;
-    for (const [round, ailment] of options.ailments.entries()) {
-      await writers.acknowledge(options.putsBetween);
-      const at = round % cluster.count;
-      const startedMs = performance.now();
-      await new Patient(cluster, writers, at).heal(ailment);
-      await writers.acknowledge(options.putsBetween);
-      revision = await verifyCluster(cluster, writers, revision);
-      const seconds = ((performance.now() - startedMs) / 1_000).toFixed(1);
-      options.log(
-        `${cluster.plan(at).name}, ${ailment}: rebuilt and checked in ${seconds} s, revision ${revision}`,
-      );
-    }
-    await writers.stop();
+  await using writers = new Writers(cluster.access, { count: 4, valueBytes: options.valueBytes });
+  let revision = 0;
+  for (const [round, ailment] of options.ailments.entries()) {
+    await writers.acknowledge(options.putsBetween);
+    const at = round % cluster.count;
+    const startedMs = performance.now();
+    await new Patient(cluster, writers, at).heal(ailment);
+    await writers.acknowledge(options.putsBetween);
     revision = await verifyCluster(cluster, writers, revision);
-    return { acknowledged: writers.acknowledged.length, revision };
-  } finally {
-    await writers.stop();
-    await cluster.destroy();
+    const seconds = ((performance.now() - startedMs) / 1_000).toFixed(1);
+    options.log(
+      `${cluster.plan(at).name}, ${ailment}: rebuilt and checked in ${seconds} s, revision ${revision}`,
+    );
   }
+  await writers.stop();
+  revision = await verifyCluster(cluster, writers, revision);
+  return { acknowledged: writers.acknowledged.length, revision };
 }
 
 class Patient {

@@ -11,10 +11,11 @@ import {
   type MemberPlan,
   planCluster,
   type RunningMember,
+  startMember,
 } from "../../../test/support/processes/cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { within } from "../../../test/support/within.js";
-import { accepted, startJoining, untilReplaced, verifyMembers } from "../../cluster/changing-members.js";
+import { accepted, untilReplaced, verifyMembers } from "../../cluster/changing-members.js";
 import { Writers } from "../../workloads/writers.js";
 
 export interface ReplaceManyOptions {
@@ -34,7 +35,8 @@ export interface ReplaceManyReport {
   readonly secondsMax: number;
 }
 
-const snapshotCount = 500;
+/** New members need a snapshot. */
+const shortLog = ["--snapshot-count=500", "--snapshot-catchup-entries=500"];
 const endMsMax = 60_000;
 const reportEvery = 10;
 
@@ -42,16 +44,12 @@ export async function runReplaceMany(
   binary: ServerBinary,
   options: ReplaceManyOptions,
 ): Promise<ReplaceManyReport> {
-  const plan = await planCluster(options.members + 1);
-  const run = new ReplaceManyRun(binary, plan, options);
-  try {
-    return await run.run();
-  } finally {
-    await run.destroy();
-  }
+  await using plan = await planCluster(options.members + 1);
+  await using run = new ReplaceManyRun(binary, plan, options);
+  return await run.run();
 }
 
-class ReplaceManyRun {
+class ReplaceManyRun implements AsyncDisposable {
   /** Those of the cluster, the oldest first. */
   private readonly running: RunningMember[] = [];
   private spare: MemberPlan;
@@ -96,10 +94,9 @@ class ReplaceManyRun {
     };
   }
 
-  async destroy(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     await this.writers.stop();
     await Promise.all(this.running.map(({ process }) => process.kill()));
-    await this.plan.directory.remove();
   }
 
   private async replaceOldest(isDead: boolean): Promise<void> {
@@ -140,12 +137,9 @@ class ReplaceManyRun {
   }
 
   private async ends({ plan, process }: RunningMember, wanted: number): Promise<void> {
-    try {
-      const { code } = await within(endMsMax, `the end of ${plan.name}`, process.exited);
-      if (code !== wanted) throw new Error(`${plan.name} ended with ${code}:\n${process.stderr.tail(20)}`);
-    } finally {
-      await process.kill();
-    }
+    await using _ = process;
+    const { code } = await within(endMsMax, `the end of ${plan.name}`, process.exited);
+    if (code !== wanted) throw new Error(`${plan.name} ended with ${code}:\n${process.stderr.tail(20)}`);
   }
 
   private verify(): Promise<number> {
@@ -160,7 +154,10 @@ class ReplaceManyRun {
     members: readonly MemberPlan[],
     state: "new" | "existing",
   ): RunningMember {
-    return startJoining(this.binary, member, { members, state, snapshotCount });
+    return startMember(this.binary, member, {
+      members,
+      extraArgs: [...shortLog, `--initial-cluster-state=${state}`],
+    });
   }
 }
 

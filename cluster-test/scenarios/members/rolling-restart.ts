@@ -5,7 +5,7 @@
 import type { QuorateClient } from "../../../src/client/index.js";
 import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
-import { verifyHashes, verifyRevision } from "../../checkers/verify.js";
+import { verifyAgreement, verifyNoErrors } from "../../checkers/verify.js";
 import { type CleanRestartOptions, restartCleanly } from "../../cluster/clean-restart.js";
 import { type LoadReport, loadKey, type SteadyLoad } from "../../workloads/steady-load.js";
 
@@ -27,39 +27,33 @@ export async function runRollingRestart(
   binary: ServerBinary,
   options: RollingRestartOptions,
 ): Promise<RollingRestartReport> {
-  const cluster = await ProcessCluster.start(binary, { count: 3 });
+  await using cluster = await ProcessCluster.start(binary, { count: 3 });
   const exitMs: number[] = [];
   const clients: Record<string, LoadReport> = {};
+  const loads = await options.loads(cluster.endpoints);
+  // All of them end, also after a failure: a client in a process of its own would go on for ever.
+  const endLoads = () => Promise.all(loads.map((load) => load.end()));
   try {
-    const loads = await options.loads(cluster.endpoints);
-    // All of them end, also after a failure: a client in a process of its own would go on for ever.
-    const endLoads = () => Promise.all(loads.map((load) => load.end()));
-    try {
-      for (let round = 0; round < options.rounds; round++) {
-        const leader = await cluster.leader();
-        for (const at of [leader, ...cluster.others(leader)])
-          exitMs.push(await restartCleanly(cluster, at, options));
-      }
-    } catch (error) {
-      await endLoads().catch(() => {});
-      throw error;
+    for (let round = 0; round < options.rounds; round++) {
+      const leader = await cluster.leader();
+      for (const at of [leader, ...cluster.others(leader)])
+        exitMs.push(await restartCleanly(cluster, at, options));
     }
-    const reports = await endLoads();
-    await using client = cluster.connect();
-    for (const [at, load] of loads.entries()) {
-      const report = reports[at]!;
-      checkReport(load, report, options);
-      await checkKeys(client, load, report);
-      clients[load.prefix] = report;
-    }
-    const revision = await verifyRevision(client, 0);
-    await verifyHashes(client, cluster.endpoints, revision);
-    const errors = cluster.errorLines();
-    if (errors.length > 0) throw new Error(`a member logged an error: ${errors[0]}`);
-    return { exitMs, clients };
-  } finally {
-    await cluster.destroy();
+  } catch (error) {
+    await endLoads().catch(() => {});
+    throw error;
   }
+  const reports = await endLoads();
+  await using client = cluster.connect();
+  for (const [at, load] of loads.entries()) {
+    const report = reports[at]!;
+    checkReport(load, report, options);
+    await checkKeys(client, load, report);
+    clients[load.prefix] = report;
+  }
+  await verifyAgreement(cluster);
+  verifyNoErrors(cluster);
+  return { exitMs, clients };
 }
 
 function checkReport({ prefix }: SteadyLoad, report: LoadReport, { putMsMax }: RollingRestartOptions): void {

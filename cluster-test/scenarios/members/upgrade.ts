@@ -4,9 +4,10 @@
  * snapshots.
  */
 import { setTimeout as delay } from "node:timers/promises";
+import { deferred } from "../../../test/support/cleanup.js";
 import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
-import { verifyHashes } from "../../checkers/verify.js";
+import { verifyHashes, verifyNoErrors } from "../../checkers/verify.js";
 import { verifyEqualRoles } from "../../workloads/equal-roles.js";
 import { SeededData } from "../../workloads/seeded-data.js";
 import { type LoadCounts, UpgradeLoad } from "../../workloads/upgrade-load.js";
@@ -45,22 +46,14 @@ const cutLogsArgs = ["--snapshot-count", "100", "--snapshot-catchup-entries", "1
 const forgottenAfterMs = 3_000;
 
 export async function runUpgrade(binary: ServerBinary, options: UpgradeOptions): Promise<UpgradeReport> {
-  const cluster = await ProcessCluster.start(options.old, {
+  await using cluster = await ProcessCluster.start(options.old, {
     count: 3,
     extraArgs: options.cutLogs ? cutLogsArgs : [],
   });
-  try {
-    const data = await SeededData.write(cluster);
-    const load = await UpgradeLoad.begin(cluster.endpoints);
-    try {
-      const run = new UpgradeRun(binary, cluster, data, load, options);
-      return await run.run();
-    } finally {
-      await load.abandon();
-    }
-  } finally {
-    await cluster.destroy();
-  }
+  const data = await SeededData.write(cluster);
+  const load = await UpgradeLoad.begin(cluster.endpoints);
+  await using _load = deferred(() => load.abandon());
+  return await new UpgradeRun(binary, cluster, data, load, options).run();
 }
 
 class UpgradeRun {
@@ -90,8 +83,7 @@ class UpgradeRun {
     await verifyEqualRoles(cluster);
     const counts = await load.finish();
     const revision = await this.restartAll();
-    const errors = cluster.errorLines();
-    if (errors.length > 0) throw new Error(`a member logged an error: ${errors[0]}`);
+    verifyNoErrors(cluster);
     return {
       revision,
       images: this.images,

@@ -9,7 +9,7 @@ import { Availability, windowOf } from "../../checkers/availability.js";
 import { verifyCluster } from "../../checkers/verify.js";
 import { FaultEnvironment } from "../../cluster/fault-environment.js";
 import { argsToFollow, StandbyFailure, StandbySite } from "../../cluster/standby-site.js";
-import { routesOf } from "../../faults/degradations.js";
+import { delayLinks } from "../../faults/degradations.js";
 import type { Field } from "../../faults/kinds/kind.js";
 import { upgrade } from "../../faults/kinds/restarts.js";
 import { restore } from "../../faults/kinds/restore.js";
@@ -81,24 +81,11 @@ const workloadUsers = ["writer", "availability", ...workloadNames];
 
 /** Errors: MixFailure. */
 export async function runMix(binary: ServerBinary, options: MixOptions): Promise<MixReport> {
-  const { setting } = options.plan;
-  const users =
+  const { clockRates, setting, etcd: count, standby, linkDelayMs } = options.plan;
+  await using users =
     setting.users === true
       ? await Users.prepare(setting.signedTokens === true ? "signed" : "simple")
       : undefined;
-  try {
-    return await runWith(binary, users, options);
-  } finally {
-    await users?.remove();
-  }
-}
-
-async function runWith(
-  binary: ServerBinary,
-  users: Users | undefined,
-  options: MixOptions,
-): Promise<MixReport> {
-  const { clockRates, setting, etcd: count, standby, linkDelayMs } = options.plan;
   const { etcd } = options;
   const other = etcd === undefined || count === undefined ? undefined : { binary: etcd, count };
   const extraArgs = [
@@ -119,10 +106,7 @@ async function runWith(
     options.log("no disk will be full: this system cannot mount small ones");
   if (environment.faultyDisks === undefined)
     options.log("no write will fail, and a power failure takes no data: that needs Linux and cc");
-  if (linkDelayMs !== undefined) {
-    const routes = cluster.endpoints.flatMap((_, at) => routesOf(cluster, at));
-    environment.links.impose({ routes, cut: false, delayMs: linkDelayMs, jitterMs: 0, lossRate: 0 });
-  }
+  if (linkDelayMs !== undefined) delayLinks(cluster, environment.links, linkDelayMs);
   await users?.add(cluster, workloadUsers);
   // Where releases differ, the standby is upgraded first.
   await using second =

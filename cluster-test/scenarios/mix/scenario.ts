@@ -1,10 +1,11 @@
 /** `npm run cluster-test -- mix`: draws a plan or reads one, runs it, and looks for a shorter plan if it fails. */
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { buildRelease, findCommit } from "../../../test/support/processes/old-release.js";
-import type { Missing, ServerBinary } from "../../../test/support/processes/server-binary.js";
+import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { makeTempDir } from "../../../test/support/temp-dir.js";
 import { etcdOf } from "../../../test/support/tools/go-tools.js";
+import { required } from "../../cluster/prerequisites.js";
+import { releaseOf } from "../../cluster/programs.js";
 import { kindNamed } from "../../faults/kinds/all.js";
 import { describeCluster, describeFault, drawPlan, type MixPlan } from "../../faults/plan.js";
 import { shorten } from "../../faults/shorten.js";
@@ -34,10 +35,8 @@ export const mix: Scenario<JudgedReport> = {
   }) => {
     const { plan, source } = await choosePlan({ ...choices, minutes });
     const title = `mix with ${source} (${describeCluster(plan)})`;
-    const old = await releaseOf(plan);
-    if (old !== undefined && "missing" in old) return old.missing;
-    const etcd = plan.etcd === undefined ? undefined : await etcdOf("3.7");
-    if (etcd !== undefined && "missing" in etcd) return etcd.missing;
+    const old = plan.from === undefined ? undefined : await releaseOf(plan.from);
+    const etcd = plan.etcd === undefined ? undefined : required(await etcdOf("3.7"));
     const { path } = await makeTempDir("mix");
     const planFile = join(path, "plan.json");
     await writeFile(planFile, JSON.stringify(plan, undefined, 1));
@@ -63,13 +62,6 @@ export const mix: Scenario<JudgedReport> = {
     }
   },
 };
-
-/** Builds the release that the plan begins with. */
-async function releaseOf({ from }: MixPlan): Promise<ServerBinary | Missing | undefined> {
-  if (from === undefined) return undefined;
-  const found = findCommit(from);
-  return "missing" in found ? found : buildRelease(found.hash);
-}
 
 async function choosePlan({
   plan,

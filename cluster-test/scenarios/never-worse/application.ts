@@ -5,7 +5,7 @@ import type { Client, StreamRequest } from "./client.js";
 import { ttlSeconds } from "./disturbances.js";
 import type { Outcome, Subject } from "./judge.js";
 import { StreamRecord } from "./stream-record.js";
-import { retried } from "./testbed.js";
+import { insist } from "./testbed.js";
 
 const loginError = /invalid auth token|user name is empty|permission denied|unauthenticated/i;
 
@@ -106,7 +106,7 @@ export class Application {
   }
 
   private async open(subject: Subject, request: StreamRequest): Promise<void> {
-    const opened = retried(() => this.client.open(request));
+    const opened = insist(() => this.client.open(request));
     this.streams.set(subject, new StreamRecord(await within(patienceMs(0), subject, opened)));
   }
 

@@ -1,6 +1,8 @@
 /** Runs disturbances against quorate and its controls. One cluster has clients at a time, because three would overload a small host. */
 import { setTimeout as delay } from "node:timers/promises";
+import { Cleanup, deferred, startAll } from "../../../test/support/cleanup.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
+import { delayLinks } from "../../faults/degradations.js";
 import type { Library } from "./client.js";
 import { type Disturbance, describeDisturbance } from "./disturbances.js";
 import { JsonScript } from "./json-library.js";
@@ -8,12 +10,11 @@ import { type Contender, judge, type Outcomes, type Verdict } from "./judge.js";
 import { clientPrograms, libraryIn } from "./libraries.js";
 import { describeDifference } from "./report.js";
 import {
-  delayLinks,
+  type ComparedCluster,
   type Login,
   restoreRoles,
   type Server,
-  startTestbed,
-  type Testbed,
+  startCompared,
   user,
 } from "./testbed.js";
 import { Workload } from "./workload.js";
@@ -52,10 +53,11 @@ export async function* compare(
     "no mitigation": { binary, args: [...args, "--degraded-mitigation=false"] },
     etcd: { binary: etcd, args },
   };
-  const testbeds = new Map<Contender, Testbed>();
+  const testbeds = new Map<Contender, ComparedCluster>();
+  await using cleanup = new Cleanup();
   let runs = 0;
   const measure = async (name: Contender, disturbance: Disturbance): Promise<Outcomes> => {
-    const testbed = testbeds.get(name) ?? (await startTestbed(servers[name], login));
+    const testbed = testbeds.get(name) ?? cleanup.use(await startCompared(servers[name], login));
     testbeds.set(name, testbed);
     const limitMs = name === "quorate" ? settleMs : controlSettleMs;
     for (let attempt = 1; ; attempt++) {
@@ -66,22 +68,18 @@ export async function* compare(
       log(message);
     }
   };
-  try {
-    for (const disturbance of disturbances) {
-      const verdict = await judge((name) => measure(name, disturbance), {
-        onRepeat: (suspects) =>
-          log(
-            [`${describeDisturbance(disturbance)} again, for`, ...suspects.map(describeDifference)].join(
-              "\n    ",
-            ),
+  for (const disturbance of disturbances) {
+    const verdict = await judge((name) => measure(name, disturbance), {
+      onRepeat: (suspects) =>
+        log(
+          [`${describeDisturbance(disturbance)} again, for`, ...suspects.map(describeDifference)].join(
+            "\n    ",
           ),
-        isDistant: linkDelayMs > 0,
-        disturbance,
-      });
-      yield { ...verdict, disturbance };
-    }
-  } finally {
-    await Promise.all([...testbeds.values()].map((testbed) => testbed[Symbol.asyncDispose]()));
+        ),
+      isDistant: linkDelayMs > 0,
+      disturbance,
+    });
+    yield { ...verdict, disturbance };
   }
 }
 
@@ -95,16 +93,14 @@ interface RunOptions {
 
 /** Each run has new clients and a new nginx, so that it inherits no loss. Returns the error if the clients did not start. */
 async function runOnce(
-  testbed: Testbed,
+  testbed: ComparedCluster,
   disturbance: Disturbance,
   { prefix, limitMs, linkDelayMs }: RunOptions,
 ): Promise<Outcomes | Error> {
-  await using programs = await startAll(
-    Object.entries(clientPrograms).map(async ([name, start]) => {
-      const program = await start();
-      return { name, program, [Symbol.asyncDispose]: () => program.stop() };
-    }),
-  );
+  await using programs = await startAll(Object.entries(clientPrograms), async ([name, start]) => {
+    const program = await start();
+    return { name, program, [Symbol.asyncDispose]: () => program.stop() };
+  });
   const libraries = new Map<string, Library>(programs.map(({ name, program }) => [name, libraryIn(program)]));
   libraries.set("json", (access, signal) => new JsonScript(access, signal));
   await restoreRoles(testbed);
@@ -117,25 +113,12 @@ async function runOnce(
   workload.startCalls();
   if (disturbance.compacts) await workload.compact();
   // Only now, because at a distance the logins of so many streams take longer than their tokens live.
-  using _ = linkDelayMs > 0 ? delayLinks(testbed, linkDelayMs) : undefined;
+  await using _ =
+    linkDelayMs > 0 ? deferred(delayLinks(testbed.cluster, testbed.links, linkDelayMs)) : undefined;
   await delay(linkDelayMs > 0 ? beforeAtDistanceMs : beforeMs);
   await workload.disturb();
   await delay(afterMs);
   const outcomes = await workload.finish(limitMs);
   for (const { program } of programs) program.requireRunning();
   return outcomes;
-}
-
-/** If one fails to start, the others are disposed of. */
-async function startAll<Item extends AsyncDisposable>(
-  starts: readonly Promise<Item>[],
-): Promise<readonly Item[] & AsyncDisposable> {
-  const results = await Promise.allSettled(starts);
-  const items = results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
-  const dispose = async (): Promise<void> =>
-    void (await Promise.all(items.map((item) => item[Symbol.asyncDispose]())));
-  const failure = results.find((result) => result.status === "rejected");
-  if (failure === undefined) return Object.assign(items, { [Symbol.asyncDispose]: dispose });
-  await dispose();
-  throw failure.reason;
 }

@@ -1,6 +1,6 @@
 /** The faults of the comparison, and the seeded plan of them. */
 import { Dice } from "../../../test/support/dice.js";
-import type { RelayedCluster } from "../../cluster/relayed-cluster.js";
+import type { Testbed } from "../../cluster/testbed.js";
 import { delaySyncs, freeze, type Heal, routesOf, stalledSyncMs } from "../../faults/degradations.js";
 
 /** The roles of the members when a fault begins. No fault hits the bystander alone. */
@@ -13,7 +13,7 @@ export interface Fault {
   readonly kills?: "leader" | "follower";
   /** The leader runs and has its clients, but no quorum. */
   readonly isolatesLeader?: boolean;
-  begin(relayed: RelayedCluster): Promise<Heal> | Heal;
+  begin(relayed: Pick<Testbed, "cluster" | "links">): Promise<Heal> | Heal;
 }
 
 export interface Disturbance {

@@ -4,7 +4,7 @@ import { textOf } from "../../workloads/workload.js";
 import type { FinalState } from "./application.js";
 import { callTimeoutMs as timeoutMs } from "./client.js";
 import { roles } from "./disturbances.js";
-import { retried, type Testbed } from "./testbed.js";
+import { type ComparedCluster, insist } from "./testbed.js";
 
 /** Longer than a run. */
 const holderSeconds = 3_600;
@@ -14,7 +14,7 @@ export class Operator implements AsyncDisposable {
   private holder = 0n;
 
   constructor(
-    private readonly testbed: Testbed,
+    private readonly testbed: ComparedCluster,
     private readonly prefix: string,
   ) {
     this.client = testbed.cluster.connectTo(roles.bystander);
@@ -22,7 +22,7 @@ export class Operator implements AsyncDisposable {
 
   /** Takes the locks and creates the watched keys. Watches that start next would get this write if they started too early. */
   async prepare(locks: readonly string[]): Promise<void> {
-    this.holder = (await retried(() => this.client.leases.grant(holderSeconds))).ID;
+    this.holder = (await insist(() => this.client.leases.grant(holderSeconds))).ID;
     const holders = locks.map((lock) => put(`${lock}/holder`, "", { lease: this.holder }));
     const watched = ["busy", "idle"].map((name) => put(this.prefix + name, ""));
     await this.client.kv
@@ -32,7 +32,7 @@ export class Operator implements AsyncDisposable {
     // A watch starts at the revision of its member, which may lag. After a linearizable read it does not.
     const catchUp = async (at: number): Promise<void> => {
       await using client = this.testbed.cluster.connectTo(at);
-      await retried(() => client.kv.get(this.prefix, { timeoutMs }));
+      await insist(() => client.kv.get(this.prefix, { timeoutMs }));
     };
     await Promise.all([roles.leader, roles.follower].map(catchUp));
   }
@@ -43,7 +43,7 @@ export class Operator implements AsyncDisposable {
   }
 
   releaseLocks(): Promise<void> {
-    return retried(async () => {
+    return insist(async () => {
       const { TTL } = await this.client.leases.timeToLive(this.holder, { timeoutMs });
       if (TTL > 0) await this.client.leases.revoke(this.holder, { timeoutMs });
     });
@@ -51,7 +51,7 @@ export class Operator implements AsyncDisposable {
 
   /** Compacts up to the last write of the busy key. */
   compact(): Promise<void> {
-    return retried(async () => {
+    return insist(async () => {
       const { header } = await this.client.kv.put(`${this.prefix}busy`, "", { timeoutMs });
       await this.client.kv.compact(header!.revision, { timeoutMs });
     });
@@ -60,7 +60,7 @@ export class Operator implements AsyncDisposable {
   /** Writes both watched keys once more. */
   async finish(): Promise<FinalState> {
     const write = (name: string) =>
-      retried(() => this.client.kv.put(this.prefix + name, "", { prevKv: true, timeoutMs }));
+      insist(() => this.client.kv.put(this.prefix + name, "", { prevKv: true, timeoutMs }));
     const [busy, idle] = [await write("busy"), await write("idle")];
     const versions = { busy: Number(busy.prevKv!.version) + 1, idle: Number(idle.prevKv!.version) + 1 };
     return { revision: Number(idle.header!.revision), versions };

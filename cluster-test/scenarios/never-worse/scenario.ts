@@ -2,6 +2,7 @@
 import { alignedLines } from "../../../src/cli/printers/rows.js";
 import { findProgram, type ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { etcdOf } from "../../../test/support/tools/go-tools.js";
+import { skipIf } from "../../cluster/prerequisites.js";
 import { ours, serverOf } from "../../cluster/programs.js";
 import { straceRefusal } from "../../faults/degradations.js";
 import { type Judged, type JudgedReport, judgedByAll } from "../judged.js";
@@ -24,10 +25,8 @@ export const neverWorse: Scenario<JudgedReport> = {
       throw new Error("--programs must name one build of quorate: a commit, or the path of its bin/etcd");
     const plan = drawPlan(seed, context);
     const needsStrace = [...plan.values()].flat().some(({ fault }) => fault.needsStrace);
-    const refusal = comparisonRefusal() ?? (needsStrace ? straceRefusal() : undefined);
-    if (refusal !== undefined) return refusal;
+    skipIf(comparisonRefusal() ?? (needsStrace ? straceRefusal() : undefined));
     const server = await serverOf(programs[0]!, context.binary);
-    if ("missing" in server) return server.missing;
     log(`seed ${seed}`);
     return { seed, ...(await runNeverWorse(server, plan, { linkDelayMs, args: [], log })) };
   },

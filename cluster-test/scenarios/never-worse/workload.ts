@@ -9,7 +9,7 @@ import { type Disturbance, roles, ttlSeconds } from "./disturbances.js";
 import type { Outcomes } from "./judge.js";
 import { type Nginx, type Protocol, startNginx } from "./nginx.js";
 import { Operator } from "./operator.js";
-import { retried, type Testbed } from "./testbed.js";
+import { type ComparedCluster, insist } from "./testbed.js";
 
 /** Each application makes about so many calls during a fault. More would tell nothing new, and overload a small host. */
 const callsPerFault = 6;
@@ -28,7 +28,7 @@ export class Workload implements AsyncDisposable {
   private timer: NodeJS.Timeout | undefined;
 
   private constructor(
-    private readonly testbed: Testbed,
+    private readonly testbed: ComparedCluster,
     private readonly disturbance: Disturbance,
     private readonly nginx: Nginx,
     libraries: ReadonlyMap<string, Library>,
@@ -51,7 +51,7 @@ export class Workload implements AsyncDisposable {
   }
 
   static async create(
-    testbed: Testbed,
+    testbed: ComparedCluster,
     disturbance: Disturbance,
     libraries: ReadonlyMap<string, Library>,
     prefix: string,
@@ -62,7 +62,7 @@ export class Workload implements AsyncDisposable {
   /** Resolves when all applications have their watches and leases, and wait for their locks. */
   async connect(): Promise<void> {
     await this.each(async (application) => {
-      await retried(() => application.read());
+      await insist(() => application.read());
       void this.keepLoggedIn(application);
     });
     await this.operator.prepare(this.applications.map(({ lockKey }) => lockKey));
@@ -113,7 +113,7 @@ export class Workload implements AsyncDisposable {
     const signal = AbortSignal.timeout(settleMs);
     setMaxListeners(0, signal);
     await this.each((application) => application.settle(final, signal));
-    const keys = await retried(() => this.operator.keys());
+    const keys = await insist(() => this.operator.keys());
     return new Map(this.applications.map((one) => [one.options.name, one.outcome(final, keys)]));
   }
 

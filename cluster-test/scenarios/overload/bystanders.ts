@@ -2,7 +2,7 @@
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { createSecureContext } from "node:tls";
 import { percentileOf } from "../../../test/support/statistics.js";
-import { lossesOf, PlainConnection } from "./connections.js";
+import { lossesOf, PlainConnection } from "../../clients/plain-connection.js";
 import { Hosts } from "./hosts.js";
 import { LightClient } from "./light-client.js";
 

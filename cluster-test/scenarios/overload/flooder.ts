@@ -1,7 +1,7 @@
 /** The heavy client. It measures the capacity in a closed loop, and floods in an open one. */
 import { setTimeout as delay } from "node:timers/promises";
 import { atRate } from "../../clients/open-loop.js";
-import type { PlainConnection } from "./connections.js";
+import type { PlainConnection } from "../../clients/plain-connection.js";
 import { deadlineMs, type Load } from "./loads.js";
 import type { Requests } from "./requests.js";
 

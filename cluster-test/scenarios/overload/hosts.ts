@@ -14,7 +14,7 @@ import {
 } from "../../../src/gen/etcdserver.js";
 import type { GrpcClientStream } from "../../../src/http2/client/client.js";
 import { patienceMs } from "../../../test/support/patience.js";
-import { PlainConnection, type Target } from "./connections.js";
+import { PlainConnection, type Target } from "../../clients/plain-connection.js";
 import { deadlineMs } from "./loads.js";
 import { sendPut } from "./requests.js";
 

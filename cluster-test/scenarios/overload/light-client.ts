@@ -1,6 +1,6 @@
 /** A client that writes twenty times a second, and records what it feels. */
 import { atRate } from "../../clients/open-loop.js";
-import type { PlainConnection } from "./connections.js";
+import type { PlainConnection } from "../../clients/plain-connection.js";
 
 const perSecond = 20;
 /** A cluster that needs longer for a small write is out of service. */

@@ -2,14 +2,14 @@
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { setTimeout as delay } from "node:timers/promises";
 import { cpuSeconds } from "../../../test/support/processes/proc.js";
+import { lossesOf, PlainConnection } from "../../clients/plain-connection.js";
 import { delaySyncs, type Heal } from "../../faults/degradations.js";
-import { lossesOf, PlainConnection } from "./connections.js";
 import type { Figures } from "./figures.js";
 import { Flooder } from "./flooder.js";
 import { LightClient } from "./light-client.js";
 import { deadlineMs, type Load } from "./loads.js";
 import { sendPut } from "./requests.js";
-import type { Testbed } from "./testbed.js";
+import type { FloodTestbed } from "./testbed.js";
 
 export interface Flood {
   readonly load: Load;
@@ -30,11 +30,15 @@ const recoveryMsMax = 20_000;
 const distantScale = 5;
 
 /** `isReusable`: the cluster is as it was before. */
-export async function measure(testbed: Testbed, flood: Flood): Promise<Figures & { isReusable: boolean }> {
+export async function measure(
+  flooded: FloodTestbed,
+  flood: Flood,
+): Promise<Figures & { isReusable: boolean }> {
   const { load } = flood;
-  const { cluster, limits, setup, bystanders } = testbed;
-  const requests = await load.kind(testbed.operator, Buffer.alloc(load.valueBytes, "v"));
-  const flooder = new Flooder(load, requests, await connectionsOf(testbed, load));
+  const { testbed, setup, targets, operator, bystanders, logged } = flooded;
+  const term = async () => Number((await operator.maintenance.status()).raftTerm);
+  const requests = await load.kind(operator, Buffer.alloc(load.valueBytes, "v"));
+  const flooder = new Flooder(load, requests, await connectionsOf(flooded, load));
   const { connections } = flooder;
   const losses = async () => {
     const lost = await bystanders.call("losses");
@@ -44,27 +48,27 @@ export async function measure(testbed: Testbed, flood: Flood): Promise<Figures &
   try {
     for (const connection of connections) await connection.open();
     const scale = setup.linkDelayMs === undefined ? 1 : distantScale;
-    for (const target of testbed.targets) await requests.open?.(target, scale * load.patientCallers);
-    await flooder.patiently(testbed.isWarm ? warmUpMs.later : warmUpMs.first, scale);
+    for (const target of targets) await requests.open?.(target, scale * load.patientCallers);
+    await flooder.patiently(flooded.isWarm ? warmUpMs.later : warmUpMs.first, scale);
     flooder.errors.clear();
-    testbed.isWarm = true;
+    flooded.isWarm = true;
     if (load.syncDelayMs > 0)
-      for (const at of testbed.targets.keys()) heals.push(await delaySyncs(cluster, at, load.syncDelayMs));
-    const [termBefore, lossesBefore] = [await testbed.term(), await losses()];
-    testbed.logged = { lines: 0, degraded: 0 };
-    await limits.set(setup.cpuPercent);
+      for (const at of targets.keys()) heals.push(await delaySyncs(testbed.cluster, at, load.syncDelayMs));
+    const [termBefore, lossesBefore] = [await term(), await losses()];
+    Object.assign(logged, { lines: 0, degraded: 0 });
+    await testbed.limitCpu(setup.cpuPercent);
     const patient = await flooder.patiently(capacityMs, scale);
     const capacity = flood.capacity ?? patient.perSecond;
     if (capacity === 0)
       throw new Error(`no patient call succeeded: ${[...flooder.errors.keys()].join("; ")}`);
-    const felt = await floodAndRecover(testbed, flooder, flood.times * capacity, 1_000 * flood.seconds);
+    const felt = await floodAndRecover(flooded, flooder, flood.times * capacity, 1_000 * flood.seconds);
     const lost = await losses();
     const figures = {
-      ...{ ...felt, ...testbed.logged, capacity, patientFailed: patient.failed, errors: [...flooder.errors] },
+      ...{ ...felt, ...logged, capacity, patientFailed: patient.failed, errors: [...flooder.errors] },
       ...{ leasesLost: lost.leases, closedConnections: lost.connections - lossesBefore.connections },
     };
-    await limits.set(undefined);
-    const elections = (await testbed.term()) - termBefore;
+    await testbed.limitCpu(undefined);
+    const elections = (await term()) - termBefore;
     const refusedEffects = felt.hasRecovered ? await flooder.checkEffects() : "not checked";
     const isReusable = felt.hasRecovered && lost.leases === 0 && requests.undo !== undefined;
     if (isReusable) await requests.undo?.();
@@ -76,9 +80,12 @@ export async function measure(testbed: Testbed, flood: Flood): Promise<Figures &
   }
 }
 
-async function connectionsOf({ cluster, targets }: Testbed, load: Load): Promise<readonly PlainConnection[]> {
-  const leader = await cluster.leader();
-  const followers = cluster.others(leader);
+async function connectionsOf(
+  { testbed, targets }: FloodTestbed,
+  load: Load,
+): Promise<readonly PlainConnection[]> {
+  const leader = await testbed.cluster.leader();
+  const followers = testbed.cluster.others(leader);
   const members = { all: [...followers, leader], follower: followers.slice(0, 1), leader: [leader] }[
     load.only ?? "all"
   ];
@@ -89,7 +96,7 @@ async function connectionsOf({ cluster, targets }: Testbed, load: Load): Promise
 }
 
 async function floodAndRecover(
-  { bystanders, pids, setup }: Testbed,
+  { testbed, bystanders, setup }: FloodTestbed,
   flooder: Flooder,
   perSecond: number,
   lastsMs: number,
@@ -97,7 +104,11 @@ async function floodAndRecover(
   // A write at a follower takes two round trips, and can wait for two syncs at two members.
   const travelMs = 4 * (setup.linkDelayMs ?? 0) + 4 * flooder.load.syncDelayMs;
   await bystanders.call("startWrites", travelMs);
-  const processes = [process.pid, bystanders.pid, ...pids];
+  const processes = [
+    process.pid,
+    bystanders.pid,
+    ...testbed.cluster.members.map((member) => member.process.pid),
+  ];
   const cpuBefore = processes.map(cpuSeconds);
   const lag = monitorEventLoopDelay({ resolution: 5 });
   lag.enable();

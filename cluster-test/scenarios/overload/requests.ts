@@ -12,7 +12,7 @@ import {
   RangeRequest,
   TxnRequest,
 } from "../../../src/gen/etcdserver.js";
-import { JsonPool, type PlainConnection, type Target } from "./connections.js";
+import { JsonPool, type PlainConnection, type Target } from "../../clients/plain-connection.js";
 
 export interface Requests {
   /** Each call has an id of its own, above zero. */

@@ -1,17 +1,17 @@
 /** `npm run cluster-test -- overload`: one client offers more than the cluster can do. */
 import { writeFile } from "node:fs/promises";
 import { alignedLines } from "../../../src/cli/printers/rows.js";
-import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
-import { ours, serverOf } from "../../cluster/programs.js";
+import { cpuLimitRefusal } from "../../cluster/cpu-limits.js";
+import { skipIf } from "../../cluster/prerequisites.js";
+import { ours, serversOf } from "../../cluster/programs.js";
 import { straceRefusal } from "../../faults/degradations.js";
 import type { JudgedReport } from "../judged.js";
 import type { Scenario, ScenarioContext } from "../scenario.js";
-import { cpuLimitRefusal } from "./cpu-limits.js";
 import { type Figures, judge, judgedOf, noisyHost, quietHost, type Targets } from "./figures.js";
 import { type Load, loadsNamed } from "./loads.js";
 import { measure } from "./measure.js";
 import { plot } from "./plot.js";
-import { type Setup, Testbed } from "./testbed.js";
+import { type FloodTestbed, type Setup, startFloodTestbed } from "./testbed.js";
 
 const sweep = "0.5,0.75,1,1.5,2,3,5";
 
@@ -35,17 +35,11 @@ export const overload: Scenario<JudgedReport> = {
     const { overload: options, log } = context;
     const { programs = options.short ? [ours] : [ours, "etcd"] } = context;
     const plan = planOf(context);
-    const refusal = plan.loads.some(({ syncDelayMs }) => syncDelayMs > 0) ? straceRefusal() : undefined;
-    if (refusal !== undefined) return refusal;
+    if (plan.loads.some(({ syncDelayMs }) => syncDelayMs > 0)) skipIf(straceRefusal());
     const { unlimited, ...common } = await setupOf(context, plan);
-    const servers = new Map<string, ServerBinary>();
+    const servers = await serversOf(new Set([...programs, options.beside ?? programs[0]!]), context.binary);
     const lines = new Map<string, readonly Figures[]>();
     const own: Result[] = [];
-    for (const program of new Set([...programs, options.beside ?? programs[0]!])) {
-      const server = await serverOf(program, context.binary);
-      if ("missing" in server) return server.missing;
-      servers.set(program, server);
-    }
     const beside = options.beside === undefined ? undefined : servers.get(options.beside)!;
     for (const program of programs) {
       const binary = servers.get(program)!;
@@ -110,9 +104,9 @@ async function* runFloods(
   plan: Plan,
   log: ScenarioContext["log"],
 ): AsyncGenerator<Result> {
-  let testbed: Testbed | undefined;
+  let testbed: FloodTestbed | undefined;
   const run = async (load: Load, times: number, capacity: number | undefined): Promise<Result> => {
-    testbed ??= await Testbed.start(setup);
+    testbed ??= await startFloodTestbed(setup);
     const figures = await measure(testbed, { load, times, capacity, seconds: plan.seconds });
     const title = `${program}, ${load.name}, ${times} times`;
     const verdicts = judge(figures, load, plan.targets);
@@ -124,7 +118,7 @@ async function* runFloods(
     for (const line of alignedLines({ header: [title, "measured", "target"], rows })) log(line);
     for (const [kind, count] of figures.errors) log(`  ${count} errors, ${kind}`);
     if (!figures.isReusable) {
-      await testbed.destroy();
+      await testbed[Symbol.asyncDispose]();
       testbed = undefined;
     }
     const missed = verdicts.filter(({ isMissed }) => isMissed);
@@ -144,6 +138,6 @@ async function* runFloods(
     }
   } finally {
     Error.stackTraceLimit = stackTraceLimit;
-    await testbed?.destroy();
+    await testbed?.[Symbol.asyncDispose]();
   }
 }

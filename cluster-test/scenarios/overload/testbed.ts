@@ -1,15 +1,13 @@
 /** Three members with TLS and a CPU limit, and the bystanders that depend on them. */
 import { appendFile, mkdir } from "node:fs/promises";
 import { join } from "node:path";
-import { createSecureContext } from "node:tls";
-import { connect, type QuorateClient } from "../../../src/client/index.js";
-import { patienceMs } from "../../../test/support/patience.js";
-import { type ClusterOptions, ProcessCluster } from "../../../test/support/processes/process-cluster.js";
+import type { QuorateClient } from "../../../src/client/index.js";
+import { Cleanup, deferred } from "../../../test/support/cleanup.js";
+import type { ClusterOptions, ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
+import type { Target } from "../../clients/plain-connection.js";
+import { Testbed } from "../../cluster/testbed.js";
 import { BystanderProcess } from "./bystander-process.js";
-import type { BystanderSetup } from "./bystanders.js";
-import type { Target } from "./connections.js";
-import { CpuLimits } from "./cpu-limits.js";
 
 export interface Setup {
   readonly binary: ServerBinary;
@@ -27,72 +25,44 @@ export interface Setup {
   readonly logs: string | undefined;
 }
 
-export class Testbed {
+export interface FloodTestbed extends AsyncDisposable {
+  readonly setup: Setup;
+  readonly testbed: Testbed;
   readonly targets: readonly Target[];
   readonly operator: QuorateClient;
-  readonly bystanders = new BystanderProcess();
-  readonly limits = new CpuLimits();
+  readonly bystanders: BystanderProcess;
   /** Counts of lines in the members' logs. */
-  logged = { lines: 0, degraded: 0 };
-  isWarm = false;
-  private readonly tls: BystanderSetup["tls"];
+  readonly logged: { lines: number; degraded: number };
+  isWarm: boolean;
+}
 
-  private constructor(
-    readonly setup: Setup,
-    readonly cluster: ProcessCluster,
-  ) {
-    const { members } = cluster.certificates!;
-    const tls = cluster.certificates!.forUser("root");
-    this.tls = { ca: tls.caPem, cert: tls.certPem, key: tls.keyPem };
-    const secureContext = createSecureContext(this.tls);
-    this.targets = members.map(({ clientPort }) => ({ port: clientPort, secureContext }));
-    this.operator = connect({ endpoints: cluster.endpoints, tls, timeouts: { callMs: patienceMs } });
-    for (const at of members.keys()) {
-      cluster.process(at).stderr.onLine((line) => {
-        this.logged.lines++;
-        if (line.includes('"this member is degraded"')) this.logged.degraded++;
-      });
-    }
-  }
+export async function startFloodTestbed(setup: Setup): Promise<FloodTestbed> {
+  const { binary, beside, cpuPercent, hosts, ttlSeconds, logs } = setup;
+  await using cleanup = new Cleanup();
+  const testbed = cleanup.use(await Testbed.start(binary, clusterOptions(setup)));
+  const { cluster } = testbed;
+  if (logs !== undefined) cleanup.use(deferred(() => saveLogs(cluster, logs)));
+  const operator = cleanup.use(testbed.connectAsRoot());
+  const bystanders = cleanup.use(new BystanderProcess());
+  const logged = { lines: 0, degraded: 0 };
+  for (const { process } of cluster.members)
+    process.stderr.onLine((line) => {
+      logged.lines++;
+      if (line.includes('"this member is degraded"')) logged.degraded++;
+    });
+  if (cpuPercent !== undefined) await testbed.addCpuLimits();
+  if (beside !== undefined) await cluster.makeLeader(0);
+  const targets = testbed.targets();
+  const ports = targets.map(({ port }) => port);
+  await bystanders.call("start", { ports, tls: testbed.rootTls, hosts, ttlSeconds });
+  return cleanup.handTo({ setup, testbed, targets, operator, bystanders, logged, isWarm: false });
+}
 
-  static async start(setup: Setup): Promise<Testbed> {
-    const cluster = await ProcessCluster.start(setup.binary, clusterOptions(setup));
-    const testbed = new Testbed(setup, cluster);
-    try {
-      if (setup.cpuPercent !== undefined) for (const pid of testbed.pids) await testbed.limits.add(pid);
-      if (setup.beside !== undefined) await cluster.makeLeader(0);
-      const { hosts, ttlSeconds } = setup;
-      const ports = testbed.targets.map(({ port }) => port);
-      await testbed.bystanders.call("start", { ports, tls: testbed.tls, hosts, ttlSeconds });
-      return testbed;
-    } catch (error) {
-      await testbed.destroy();
-      throw error;
-    }
-  }
-
-  get pids(): readonly number[] {
-    return this.targets.map((_, at) => this.cluster.process(at).pid!);
-  }
-
-  async term(): Promise<number> {
-    return Number((await this.operator.maintenance.status()).raftTerm);
-  }
-
-  async destroy(): Promise<void> {
-    const { cluster, setup } = this;
-    await this.bystanders[Symbol.asyncDispose]();
-    await this.operator.close();
-    await cluster.destroy();
-    await this.limits.remove();
-    if (setup.logs === undefined) return;
-    await mkdir(setup.logs, { recursive: true });
-    for (const at of this.targets.keys())
-      await appendFile(
-        join(setup.logs, `${cluster.plan(at).name}.log`),
-        `${cluster.process(at).stderr.text}\n`,
-      );
-  }
+async function saveLogs(cluster: ProcessCluster, directory: string): Promise<void> {
+  await cluster.killAll();
+  await mkdir(directory, { recursive: true });
+  for (const { plan, process } of cluster.members)
+    await appendFile(join(directory, `${plan.name}.log`), `${process.stderr.text}\n`);
 }
 
 function clusterOptions({ binary, beside, flags, linkDelayMs }: Setup): ClusterOptions {

@@ -3,7 +3,7 @@
  * and a remedy, or start with all acknowledged data. The other members must keep working. After each round the
  * member gets its intact files back.
  */
-import { cp, open, readdir, rm, stat, truncate } from "node:fs/promises";
+import { cp, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
@@ -38,45 +38,40 @@ const putsBetween = 60;
 const advice = /member repair|give the --wal-dir|from a copy|from a backup|remove the cause/;
 
 export async function runDamages(binary: ServerBinary, options: DamageOptions): Promise<DamageReport> {
-  const cluster = await ProcessCluster.start(binary, {
+  await using cluster = await ProcessCluster.start(binary, {
     count: 3,
     extraArgs: ["--snapshot-count", "200"],
   });
-  const writers = new Writers(cluster.access, { count: 4, valueBytes: 2_000 });
+  await using writers = new Writers(cluster.access, { count: 4, valueBytes: 2_000 });
   let refused = 0;
-  try {
-    await writers.acknowledge(1_000);
-    const at = cluster.others(await cluster.leader())[0]!;
-    const directory = join(cluster.plan(at).dataDir, "member");
-    const sound = `${cluster.plan(at).dataDir}-sound`;
-    for (let round = 0; round < options.rounds; round++) {
+  await writers.acknowledge(1_000);
+  const at = cluster.others(await cluster.leader())[0]!;
+  const directory = join(cluster.plan(at).dataDir, "member");
+  const sound = `${cluster.plan(at).dataDir}-sound`;
+  for (let round = 0; round < options.rounds; round++) {
+    await writers.acknowledge(putsBetween);
+    await cluster.kill(at);
+    await cp(directory, sound, { recursive: true });
+    const known = writers.acknowledged.slice();
+    const damage = await damageOne(directory, round);
+    const outcome = await startDamaged(cluster, { at, known }, damage);
+    options.log(`${damage.kind} ${relative(directory, damage.file)} at ${damage.at}: ${outcome}`);
+    if (outcome !== "recovered") {
+      refused++;
       await writers.acknowledge(putsBetween);
-      await cluster.kill(at);
-      await cp(directory, sound, { recursive: true });
-      const known = writers.acknowledged.slice();
-      const damage = await damageOne(directory, round);
-      const outcome = await startDamaged(cluster, { at, known }, damage);
-      options.log(`${damage.kind} ${relative(directory, damage.file)} at ${damage.at}: ${outcome}`);
-      if (outcome !== "recovered") {
-        refused++;
-        await writers.acknowledge(putsBetween);
-        cluster.forgiveErrors(at);
-        await rm(directory, { recursive: true });
-        await cp(sound, directory, { recursive: true });
-        cluster.restart(at);
-        await cluster.healthy(at);
-      }
-      await rm(sound, { recursive: true });
-      await verifyCluster(cluster, writers, 0);
+      cluster.forgiveErrors(at);
+      await rm(directory, { recursive: true });
+      await cp(sound, directory, { recursive: true });
+      cluster.restart(at);
+      await cluster.healthy(at);
     }
-    await writers.stop();
+    await rm(sound, { recursive: true });
     await verifyCluster(cluster, writers, 0);
-    const recovered = options.rounds - refused;
-    return { refused, recovered, acknowledged: writers.acknowledged.length };
-  } finally {
-    await writers.stop();
-    await cluster.destroy();
   }
+  await writers.stop();
+  await verifyCluster(cluster, writers, 0);
+  const recovered = options.rounds - refused;
+  return { refused, recovered, acknowledged: writers.acknowledged.length };
 }
 
 /** Every kind of damage to every file in turn, at a random offset. */
@@ -100,30 +95,14 @@ async function damageOne(directory: string, round: number): Promise<Damage> {
 
 /** Length up to the last byte that is not zero. The rest of a log segment is preallocated. */
 async function usedBytes(file: string): Promise<number> {
-  const { size } = await stat(file);
-  const handle = await open(file, "r");
-  try {
-    const bytes = Buffer.alloc(size);
-    await handle.read(bytes, 0, size, 0);
-    let end = size;
-    while (end > 0 && bytes[end - 1] === 0) end--;
-    return end;
-  } finally {
-    await handle.close();
-  }
+  return (await readFile(file)).findLastIndex((byte) => byte !== 0) + 1;
 }
 
 async function flipBit(file: string, at: number): Promise<void> {
-  const handle = await open(file, "r+");
-  try {
-    const byte = Buffer.alloc(1);
-    const { bytesRead } = await handle.read(byte, 0, 1, at);
-    if (bytesRead === 0) return;
-    byte[0] = byte[0]! ^ (1 << Math.floor(Math.random() * 8));
-    await handle.write(byte, 0, 1, at);
-  } finally {
-    await handle.close();
-  }
+  const bytes = await readFile(file);
+  if (at >= bytes.length) return;
+  bytes[at] = bytes[at]! ^ (1 << Math.floor(Math.random() * 8));
+  await writeFile(file, bytes);
 }
 
 /** Returns "recovered" or the error of the refused start. Throws if the member did neither properly. */

@@ -92,29 +92,24 @@ export async function runFailpointLoop(
 ): Promise<FailpointLoopReport> {
   const died: FailpointName[] = [];
   const founding = names.filter((name) => approaches[name] === "founding");
-  const cluster = await ProcessCluster.launch(binary, options, failpointEnv(founding, "panic"));
-  const writers = new Writers(cluster.access, { count: 4, valueBytes: 200 });
+  await using cluster = await ProcessCluster.launch(binary, options, failpointEnv(founding, "panic"));
+  await using writers = new Writers(cluster.access, { count: 4, valueBytes: 200 });
   let revision = 0;
-  try {
-    if (founding.length > 0) await reviveInitialMembers(cluster);
-    died.push(...founding);
-    await cluster.allHealthy();
-    for (const name of names) {
-      if (founding.includes(name)) continue;
-      await writers.acknowledge(putsBetween);
-      await dieAt(cluster, writers, name);
-      died.push(name);
-      await writers.acknowledge(putsBetween);
-      revision = await verifyCluster(cluster, writers, revision);
-      log(`${name}: revision ${revision}`);
-    }
-    await writers.stop();
+  if (founding.length > 0) await reviveInitialMembers(cluster);
+  died.push(...founding);
+  await cluster.allHealthy();
+  for (const name of names) {
+    if (founding.includes(name)) continue;
+    await writers.acknowledge(putsBetween);
+    await dieAt(cluster, writers, name);
+    died.push(name);
+    await writers.acknowledge(putsBetween);
     revision = await verifyCluster(cluster, writers, revision);
-    return { acknowledged: writers.acknowledged.length, revision, died };
-  } finally {
-    await writers.stop();
-    await cluster.destroy();
+    log(`${name}: revision ${revision}`);
   }
+  await writers.stop();
+  revision = await verifyCluster(cluster, writers, revision);
+  return { acknowledged: writers.acknowledged.length, revision, died };
 }
 
 /** All members crash while they add the initial members. The next start must continue from what was written. */

@@ -34,17 +34,13 @@ for (let at = 0; at < ${tries}; at++) {
 async function onFaultyDisk(
   use: (disks: FaultyDisks, member: MemberPlan) => Promise<void>,
 ): Promise<boolean> {
-  const plan = await planCluster(1);
-  try {
-    const member = plan.members[0]!;
-    const disks = await FaultyDisks.build([member]);
-    if (disks === undefined) return false;
-    await mkdir(member.dataDir);
-    await use(disks, member);
-    return true;
-  } finally {
-    await plan.directory.remove();
-  }
+  await using plan = await planCluster(1);
+  const member = plan.members[0]!;
+  const disks = await FaultyDisks.build([member]);
+  if (disks === undefined) return false;
+  await mkdir(member.dataDir);
+  await use(disks, member);
+  return true;
 }
 
 test("a power failure takes only what was not synced, in part or as a whole", async ({ skip }) => {

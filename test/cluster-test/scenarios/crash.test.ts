@@ -6,29 +6,25 @@ import { requireOurBinary } from "../../support/processes/server-binary.js";
 import { makeTempDir } from "../../support/temp-dir.js";
 
 test("no promise is broken when another member takes over from the leader, and when all members are killed", async () => {
-  const { path, remove } = await makeTempDir("crash");
-  try {
-    const { operations } = await runMix(requireOurBinary(), {
-      plan: {
-        setting: {},
-        clockRates: [1, 1, 1],
-        boutMs: 3_000,
-        bouts: [
-          [
-            { fault: { kind: "compact" }, startMs: 0, lastsMs: 100 },
-            { fault: { kind: "pause-leader" }, startMs: 500, lastsMs: 2_500 },
-          ],
-          [{ fault: { kind: "kill-all" }, startMs: 500, lastsMs: 100 }],
+  await using directory = await makeTempDir("crash");
+  const { operations } = await runMix(requireOurBinary(), {
+    plan: {
+      setting: {},
+      clockRates: [1, 1, 1],
+      boutMs: 3_000,
+      bouts: [
+        [
+          { fault: { kind: "compact" }, startMs: 0, lastsMs: 100 },
+          { fault: { kind: "pause-leader" }, startMs: 500, lastsMs: 2_500 },
         ],
-      },
-      title: "crashes",
-      reportPath: join(path, "report.html"),
-      log: () => {},
-    });
-    // A machine may not have had its turn to reboot.
-    const { reboots: _, ...others } = operations;
-    for (const [name, count] of Object.entries(others)) expect(count, name).toBeGreaterThan(0);
-  } finally {
-    await remove();
-  }
+        [{ fault: { kind: "kill-all" }, startMs: 500, lastsMs: 100 }],
+      ],
+    },
+    title: "crashes",
+    reportPath: join(directory.path, "report.html"),
+    log: () => {},
+  });
+  // A machine may not have had its turn to reboot.
+  const { reboots: _, ...others } = operations;
+  for (const [name, count] of Object.entries(others)) expect(count, name).toBeGreaterThan(0);
 });

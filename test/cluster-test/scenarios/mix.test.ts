@@ -218,17 +218,13 @@ longTest("a standby that has lost its disk catches up, and takes the place of th
 
 /** If this fails, two faults that end together start a member twice, and one of the processes is never ended. */
 test("a member that runs is not started again", async () => {
-  const cluster = await ProcessCluster.start(requireOurBinary(), { count: 1 });
-  try {
-    const process = cluster.process(0);
-    cluster.restart(0);
-    expect(cluster.process(0)).toBe(process);
-    await cluster.kill(0);
-    cluster.restart(0);
-    expect(cluster.process(0)).not.toBe(process);
-  } finally {
-    await cluster.destroy();
-  }
+  await using cluster = await ProcessCluster.start(requireOurBinary(), { count: 1 });
+  const process = cluster.process(0);
+  cluster.restart(0);
+  expect(cluster.process(0)).toBe(process);
+  await cluster.kill(0);
+  cluster.restart(0);
+  expect(cluster.process(0)).not.toBe(process);
 });
 
 /** If this fails, a run of hours ends by a fault of its own: one more member joins only while the others are healthy. */
@@ -269,12 +265,8 @@ longTest(
 
 /** Rejects if a promise was broken. */
 async function runPlan(title: string, plan: MixPlan): Promise<{ report: MixReport; page: string }> {
-  const { path, remove } = await makeTempDir("mix");
-  try {
-    const reportPath = join(path, "report.html");
-    const report = await runMix(requireOurBinary(), { plan, title, reportPath, log: () => {} });
-    return { report, page: await readFile(reportPath, "utf8") };
-  } finally {
-    await remove();
-  }
+  await using directory = await makeTempDir("mix");
+  const reportPath = join(directory.path, "report.html");
+  const report = await runMix(requireOurBinary(), { plan, title, reportPath, log: () => {} });
+  return { report, page: await readFile(reportPath, "utf8") };
 }

@@ -6,6 +6,7 @@ import * as pb from "../../../src/gen/etcdserver.js";
 import { DeleteRangeRequest, DeleteRangeResponse } from "../../../src/gen/etcdserver.js";
 import type { GrpcChannel } from "../../../src/http2/client/client.js";
 import { patienceMs } from "../patience.js";
+import { poll } from "../polling.js";
 import { openChannel } from "./open-channel.js";
 
 interface Codec<Message> {
@@ -123,9 +124,6 @@ export async function inParallel(
 /** Polls until `yes` resolves with true. Resolves with the time that this took, in ms. */
 export async function until(yes: () => Promise<boolean>, limitMs = patienceMs): Promise<number> {
   const startedMs = performance.now();
-  while (performance.now() - startedMs < limitMs) {
-    if (await yes()) return performance.now() - startedMs;
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
-  throw new Error(`not true within ${limitMs} ms`);
+  await poll(yes, { timeoutMs: limitMs, pauseMs: 20 }, () => `not true within ${limitMs} ms`);
+  return performance.now() - startedMs;
 }

@@ -33,7 +33,7 @@ function noteEnd(child: ChildProcess): void {
 }
 
 /** A process that a test started. It is killed at the end of the test file, if it still runs. */
-export class TestProcess {
+export class TestProcess implements AsyncDisposable {
   readonly stdout: LineLog;
   readonly stderr: LineLog;
   /** Resolves when the process has ended and both streams are read. Rejects if it could not be started. */
@@ -93,6 +93,10 @@ export class TestProcess {
   async kill(): Promise<ProcessExit> {
     this.signal("SIGKILL");
     return this.exited;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.kill();
   }
 }
 

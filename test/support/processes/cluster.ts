@@ -44,7 +44,7 @@ interface PlanOptions {
 export async function planCluster(
   count: number,
   options: PlanOptions = { withTls: false },
-): Promise<ClusterPlan> {
+): Promise<ClusterPlan & AsyncDisposable> {
   const directory = options.directory ?? (await makeTempDir("cluster"));
   const tls = options.withTls ? await writeTlsFiles(directory.path) : undefined;
   const ports = await freePorts(3 * count);
@@ -57,7 +57,7 @@ export async function planCluster(
     ...(tls === undefined ? {} : { tls }),
     ...(options.anyClient ? { anyClient: true } : {}),
   }));
-  return { members, tls, directory };
+  return { members, tls, directory, [Symbol.asyncDispose]: directory.remove };
 }
 
 export function clientEndpoint(member: MemberPlan): string {
@@ -112,7 +112,18 @@ export function memberArgs(
   return isAtLeast(binary.version, 3, 5) ? args : [...args, "--logger", "zap"];
 }
 
-export class RunningMember {
+/** The flags of `snapshot restore` for a cluster of `member` alone. */
+export function restoreFlagsOf(member: MemberPlan): readonly string[] {
+  const peerUrl = advertisedPeerUrl(member);
+  return [
+    `--name=${member.name}`,
+    `--data-dir=${member.dataDir}`,
+    `--initial-cluster=${member.name}=${peerUrl}`,
+    `--initial-advertise-peer-urls=${peerUrl}`,
+  ];
+}
+
+export class RunningMember implements AsyncDisposable {
   constructor(
     readonly plan: MemberPlan,
     readonly process: TestProcess,
@@ -154,6 +165,10 @@ export class RunningMember {
 
   stop(): Promise<ProcessExit> {
     return this.process.stop(stopGraceMs);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.process.kill();
   }
 }
 

@@ -1,5 +1,4 @@
 /** Steps of a test whose cluster has members of etcd and of ours. */
-import { setTimeout as pause } from "node:timers/promises";
 import type { AuthOptions, QuorateClient } from "../../../src/client/index.js";
 import { AuthenticateRequest, AuthenticateResponse } from "../../../src/gen/etcdserver.js";
 import { exchange } from "../../../src/net/etcd-peer/exchange.js";
@@ -7,6 +6,7 @@ import { readClient } from "../clients/http-get.js";
 import { noDeadline, openChannel } from "../clients/open-channel.js";
 import { openRequest, openRequestWith } from "../clients/open-request.js";
 import { patienceMs } from "../patience.js";
+import { retried } from "../polling.js";
 import { advertisedPeerUrl, clientEndpoint, type MemberPlan, type RunningMember } from "./cluster.js";
 import { type ClusterOptions, ProcessCluster } from "./process-cluster.js";
 import type { ServerBinary } from "./server-binary.js";
@@ -114,18 +114,12 @@ export async function peerHash(member: MemberPlan, revision: number): Promise<un
 }
 
 /** Repeats `attempt` until it does not throw. */
-export async function eventually<Result>(
+export function eventually<Result>(
   what: string,
   attempt: () => Promise<Result>,
   waitMsMax = patienceMs,
 ): Promise<Result> {
-  const untilMs = Date.now() + waitMsMax;
-  for (;;) {
-    try {
-      return await attempt();
-    } catch (error) {
-      if (Date.now() > untilMs) throw new Error(`no ${what} after ${waitMsMax} ms`, { cause: error });
-      await pause(pollMs);
-    }
-  }
+  return retried(attempt, { timeoutMs: waitMsMax, pauseMs: pollMs }).catch((cause: unknown) => {
+    throw new Error(`no ${what} after ${waitMsMax} ms`, { cause });
+  });
 }

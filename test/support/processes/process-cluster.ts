@@ -1,11 +1,11 @@
 /** A cluster of real processes, ours or etcd's, for tests, fault scenarios and the benchmark. */
-import { setTimeout as delay } from "node:timers/promises";
 import { type AuthOptions, connect, type QuorateClient } from "../../../src/client/index.js";
 import type { TlsFiles } from "../certificates/certificates.js";
 import { RenewableCertificates } from "../certificates/renewable-certificates.js";
 import { type Access, accessTo } from "../clients/access.js";
 import { type RelayThread, startRelayThread } from "../network/relay-thread.js";
 import { patienceMs } from "../patience.js";
+import { poll } from "../polling.js";
 import type { TempDir } from "../temp-dir.js";
 import { within } from "../within.js";
 import { type ProcessExit, TestProcess } from "./child-process.js";
@@ -60,7 +60,7 @@ const leaderPollMs = 50;
 const errorLevel = /"level":"(error|dpanic|panic|fatal)"/;
 
 /** A parameter `at` is the index of a member in `plans`. */
-export class ProcessCluster {
+export class ProcessCluster implements AsyncDisposable {
   /** The present or last process of each member that was started. */
   readonly running = new Map<MemberPlan, RunningMember>();
   /** The server that each member runs at its next restart. */
@@ -312,15 +312,9 @@ export class ProcessCluster {
   }
 
   /** Waits until a member of `among` reports that it leads, and returns it. */
-  async leader(among: readonly number[] = [...this.plans.keys()], timeoutMs = patienceMs): Promise<number> {
-    const deadline = Date.now() + timeoutMs;
-    while (Date.now() < deadline) {
-      const leads = await Promise.all(among.map((at) => this.leads(at)));
-      const found = leads.indexOf(true);
-      if (found >= 0) return among[found]!;
-      await delay(leaderPollMs);
-    }
-    throw new Error("no member reports that it leads");
+  leader(among: readonly number[] = [...this.plans.keys()], timeoutMs = patienceMs): Promise<number> {
+    const find = async () => among[(await Promise.all(among.map((at) => this.leads(at)))).indexOf(true)];
+    return poll(find, { timeoutMs, pauseMs: leaderPollMs }, () => "no member reports that it leads");
   }
 
   /** Hands leadership to member `at`. */
@@ -356,6 +350,10 @@ export class ProcessCluster {
     } finally {
       await this.layout.directory.remove();
     }
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.destroy();
   }
 
   private member(at: number): RunningMember {

@@ -80,6 +80,13 @@ export function requireOurBinary(): ServerBinary {
   return found;
 }
 
+/** Another build of our server, by the path of its `bin/etcd`. */
+export function ourBinaryAt(path: string): ServerBinary {
+  const version = versionOf(path);
+  if (version === undefined) throw new Error(`${path} does not start`);
+  return { path, version, ours: true };
+}
+
 /** The etcd at the path in QUORATE_COMPAT_ETCD; without that variable, the one in PATH. */
 export function etcdBinary(): ServerBinary | Missing {
   const path = process.env.QUORATE_COMPAT_ETCD ?? findProgram("etcd");

@@ -54,6 +54,22 @@ export async function goTool(name: GoTool): Promise<string> {
   return join(folder, file);
 }
 
+/** Runs `go` with `command` on `target` in `directory`, once for each version of `sources`. Returns the path of the program. */
+export async function goBinary(
+  label: string,
+  directory: string,
+  sources: readonly string[],
+  command: readonly string[],
+  target = ".",
+): Promise<string> {
+  const binary = join(cacheDirectory, `${label}-${fingerprint(directory, sources, process.arch)}`);
+  await makeOnce(binary, async () => {
+    await run("go", [...command, "-o", `${binary}.new`, target], directory);
+    await rename(`${binary}.new`, binary);
+  });
+  return binary;
+}
+
 /** Folder with the sources of a module that `tool` is made of, or of `module@version`. Needs `go`, and the proxy the first time. */
 export async function goModuleSources(path: string, tool: GoTool = "etcd"): Promise<string> {
   const source = join(here, tools[tool].module);

@@ -7,6 +7,7 @@ import { mkdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { cacheDirectory, fingerprint, makeOnce, run } from "../made-once.js";
 import { repositoryRoot } from "../processes/server-binary.js";
+import { goBinary } from "./go-tools.js";
 
 const here = join(repositoryRoot, "test/interop");
 export const goDirectory = join(here, "go");
@@ -15,25 +16,13 @@ export const pythonDirectory = join(here, "python");
 /** Returns the path of the compiled Go tests. The first call needs `go` and access to the Go module proxy. */
 export async function goTestBinary(): Promise<string> {
   const sources = readdirSync(goDirectory).filter((name) => /\.(go|mod|sum)$/.test(name));
-  const name = `go-compat-${fingerprint(goDirectory, sources, process.arch)}`;
-  const binary = join(cacheDirectory, name);
-  await makeOnce(binary, async () => {
-    await run("go", ["test", "-c", "-o", `${binary}.new`, "."], goDirectory);
-    await rename(`${binary}.new`, binary);
-  });
-  return binary;
+  return goBinary("go-compat", goDirectory, sources, ["test", "-c"]);
 }
 
 /** Returns the path of a compiled program in a folder of `go/`. The first call needs the same as `goTestBinary`. */
 export async function goProgram(program: "kv" | "load" | "naming" | "urls"): Promise<string> {
   const sources = [`${program}/main.go`, "go.mod", "go.sum"];
-  const name = `go-${program}-${fingerprint(goDirectory, sources, process.arch)}`;
-  const binary = join(cacheDirectory, name);
-  await makeOnce(binary, async () => {
-    await run("go", ["build", "-o", `${binary}.new`, `./${program}`], goDirectory);
-    await rename(`${binary}.new`, binary);
-  });
-  return binary;
+  return goBinary(`go-${program}`, goDirectory, sources, ["build"], `./${program}`);
 }
 
 export function pythonInterpreter(): Promise<string> {

@@ -1,11 +1,11 @@
 /** A control group with a limit on memory, as a container has. The kernel kills a process that exceeds it. */
-import { existsSync, rmdirSync } from "node:fs";
-import { readFile, statfs, writeFile } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { readFile, rmdir, statfs, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { TestProcess } from "../../../test/support/processes/child-process.js";
-import { type Missing, repositoryRoot } from "../../../test/support/processes/server-binary.js";
-import { createGroup } from "../../cluster/control-groups.js";
+import { runToEnd } from "./child-process.js";
+import { createGroup } from "./control-groups.js";
+import { type Missing, repositoryRoot } from "./server-binary.js";
 
 /** TMPFS_MAGIC in statfs(2). */
 const tmpfsType = 0x01021994;
@@ -33,14 +33,15 @@ const v2: Version = {
   anonymous: /^anon (\d+)$/m,
 };
 
-export class MemoryGroup {
+export class MemoryGroup implements AsyncDisposable {
   private constructor(
     private readonly path: string,
     private readonly version: Version,
   ) {}
 
-  static async create(limitMib: number): Promise<MemoryGroup | Missing> {
-    if ((await statfs(tmpdir())).type === tmpfsType)
+  /** `directory` holds the data of the processes. */
+  static async create(limitMib: number, directory = tmpdir()): Promise<MemoryGroup | Missing> {
+    if ((await statfs(directory)).type === tmpfsType)
       return { missing: "temporary files are in memory, and would count for the container: set TMPDIR" };
     let group: MemoryGroup | undefined;
     try {
@@ -54,24 +55,23 @@ export class MemoryGroup {
       await group.checkSeen(limitMib);
       return group;
     } catch (error) {
-      group?.remove();
+      await group?.[Symbol.asyncDispose]();
       return { missing: `no control group with a memory limit can be made: ${(error as Error).message}` };
     }
   }
 
-  /** The program is in the group from its start, so it sees the limit. */
-  start(command: string, args: readonly string[]): TestProcess {
-    const script = 'echo $$ >"$0/cgroup.procs" && exec "$@"';
-    return new TestProcess("sh", ["-c", script, this.path, command, ...args], { env: { NODE_OPTIONS: "" } });
+  /** The command that runs another one in the group. That one is there from its start, so it sees the limit. */
+  get prefix(): readonly string[] {
+    return ["env", "NODE_OPTIONS=", "sh", "-c", 'echo $$ >"$0/cgroup.procs" && exec "$@"', this.path];
   }
 
   /** A group may exist, and yet take no process, or be hidden from it. */
   private async checkSeen(limitMib: number): Promise<void> {
     const script = '. "$0" && echo "$NODE_OPTIONS"';
-    const probe = this.start("sh", ["-c", script, join(repositoryRoot, "bin/limit-heap")]);
-    await probe.exited;
-    const heapMib = Number(/=(\d+)/.exec(probe.stdout.text)?.[1]);
-    if (!(heapMib < limitMib)) throw new Error(`a process does not see the limit. ${probe.stderr.text}`);
+    const [command, ...args] = [...this.prefix, "sh", "-c", script, join(repositoryRoot, "bin/limit-heap")];
+    const probe = await runToEnd(command!, args);
+    const heapMib = Number(/=(\d+)/.exec(probe.stdout)?.[1]);
+    if (!(heapMib < limitMib)) throw new Error(`a process does not see the limit. ${probe.stderr}`);
   }
 
   async anonymousMib(): Promise<number> {
@@ -80,7 +80,7 @@ export class MemoryGroup {
   }
 
   /** Its processes must have exited. */
-  remove(): void {
-    rmdirSync(this.path);
+  [Symbol.asyncDispose](): Promise<void> {
+    return rmdir(this.path);
   }
 }

@@ -1,13 +1,13 @@
 /** Gives each member the same share of a core, so that the load generator can offer more than the cluster does. */
 import { rmdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { TestProcess } from "../../../test/support/processes/child-process.js";
-import { type ControlGroup, createGroup } from "../../cluster/control-groups.js";
+import { TestProcess } from "../../test/support/processes/child-process.js";
+import { type ControlGroup, createGroup } from "../../test/support/processes/control-groups.js";
 
 /** The period is short, so that a member is slow rather than paused. */
 const periodUs = 20_000;
 
-export class CpuLimits {
+export class CpuLimits implements AsyncDisposable {
   private readonly groups: ControlGroup[] = [];
 
   /** Rejects if this host gives no cgroup with the CPU controller. */
@@ -24,7 +24,7 @@ export class CpuLimits {
   }
 
   /** The processes must have exited. */
-  async remove(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     for (const { path } of this.groups.splice(0)) await rmdir(path);
   }
 }
@@ -41,15 +41,12 @@ function write({ path }: ControlGroup, file: string, value: string | number): Pr
 
 /** Why no process can be limited on this host; undefined if one can. */
 export async function cpuLimitRefusal(): Promise<string | undefined> {
-  const limits = new CpuLimits();
-  const probe = new TestProcess("sleep", ["60"]);
+  await using limits = new CpuLimits();
+  await using probe = new TestProcess("sleep", ["60"]);
   try {
     await limits.add(probe.pid!);
     return undefined;
   } catch (error) {
     return (error as Error).message;
-  } finally {
-    await probe.kill();
-    await limits.remove();
   }
 }

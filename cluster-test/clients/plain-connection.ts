@@ -2,9 +2,9 @@
 import { Agent, request } from "node:https";
 import { text } from "node:stream/consumers";
 import type { SecureContext } from "node:tls";
-import type { MethodPath } from "../../../src/gen/descriptors.js";
-import { connectGrpc, type GrpcChannel } from "../../../src/http2/client/client.js";
-import { patienceMs } from "../../../test/support/patience.js";
+import type { MethodPath } from "../../src/gen/descriptors.js";
+import type { GrpcChannel } from "../../src/http2/client/client.js";
+import { openChannel } from "../../test/support/clients/open-channel.js";
 
 const host = "127.0.0.1";
 /** As in etcd's client for Go by default, no pings are sent. */
@@ -53,9 +53,9 @@ export class PlainConnection {
 
   private async connect(): Promise<GrpcChannel> {
     const { port, secureContext } = this.target;
-    const channel = await connectGrpc({
-      ...{ host, port, tls: { secureContext }, receiveBytesMax: 2 ** 30 },
-      ...{ connectTimeoutMs: patienceMs, keepaliveIntervalMs: neverMs, keepaliveTimeoutMs: neverMs },
+    const channel = await openChannel(`${host}:${port}`, {
+      ...{ tls: { secureContext }, receiveBytesMax: 2 ** 30 },
+      ...{ keepaliveIntervalMs: neverMs, keepaliveTimeoutMs: neverMs },
     });
     this.replaced = this.losses;
     this.channel = channel;
