@@ -7,7 +7,7 @@
  */
 import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
-import { crc32c, type NativeCrc32c } from "../base/crc32c.js";
+import { crc32c, type NativeCrc32c, offerNativeCrc32c } from "../base/crc32c.js";
 
 const packageName = "@node-rs/crc32";
 /** Without this setting, the allocator of the binary takes 2 MB, of which it uses little. It reads the variable when it is loaded. */
@@ -27,6 +27,15 @@ export function loadNativeCrc32c(): NativeCrc32c {
     return loaded;
   } finally {
     if (before === undefined) delete env[allocatorSetting];
+  }
+}
+
+/** For commands that read a whole store. Unlike a member, they do not report a missing binary. */
+export function tryNativeCrc32c(): void {
+  try {
+    offerNativeCrc32c(loadNativeCrc32c);
+  } catch {
+    // JavaScript computes the same checksums.
   }
 }
 

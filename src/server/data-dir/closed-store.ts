@@ -11,6 +11,7 @@ import { processLoop } from "../../loop/process-loop.js";
 import { restoreKeys } from "../../member/start/restore-state.js";
 import { openRevisionStore } from "../../storage/leveldb/open-revision-store.js";
 import { silentStoreObserver } from "../../storage/leveldb/store-observer.js";
+import { tryNativeCrc32c } from "../native-crc32c.js";
 import { nodeClock } from "../process/node-clock.js";
 import { memoryOfProcess } from "../process/process-memory.js";
 
@@ -20,6 +21,7 @@ export async function withClosedStore<Result>(
   logger: Logger,
   use: (store: RevisionStore) => Promise<Result>,
 ): Promise<Result> {
+  tryNativeCrc32c();
   const memory = memoryOfProcess();
   const store = await openRevisionStore(
     directory,
