@@ -170,6 +170,10 @@ do_unpack() {
 }
 
 do_check() {
+  local help
+  help=$(run_staged etcd --help 2>&1) || true
+  # 0.7.0 lacks the flag, and a rollback to it must stay possible.
+  if [[ $help == *--initial-cluster* && $help != *--check-config* ]]; then echo "unchecked yes"; return; fi
   run_staged etcd --check-config
 }
 

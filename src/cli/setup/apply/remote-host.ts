@@ -129,7 +129,11 @@ export class RemoteHost {
     if (verdict instanceof HostError && verdict.isUnreachable) throw verdict;
     if (verdict instanceof HostError)
       return { objection: verdict.message.replaceAll(stagedFolder, installedFolder), notes };
-    return { objection: "", notes };
+    const isUnchecked = verdict.trim() === "unchecked yes";
+    return {
+      objection: "",
+      notes: isUnchecked ? [...notes, "note: its release cannot check settings"] : notes,
+    };
   }
 
   /** The other hosts join this one. So all get the same state, and only one sees the key. */
