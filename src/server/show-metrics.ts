@@ -23,6 +23,7 @@ import { blockerAdvice } from "../core/self-managed/blockers.js";
 import type { MemberParts } from "../member/member.js";
 import { errorText } from "../net/api/error-table.js";
 import { SlowRequests } from "../net/api/slow-requests.js";
+import { promotionRefusals } from "../net/etcd-peer/protocol.js";
 import type { RevisionStoreObserver } from "../storage/leveldb/store-observer.js";
 import type { WalObserver } from "../storage/wal/wal.js";
 import type { ExtensionInstance, Measurements } from "./extension.js";
@@ -178,9 +179,7 @@ export function showMember(registry: MetricRegistry, parts: MemberParts): void {
 
 /** The label of a refused promotion. etcd has the text of its own packages there, which can differ from that for clients. */
 export function promotionFailureText(code: ChangeRefusal): string {
-  if (code === "MemberNotFound") return "membership: ID not found";
-  if (code === "MemberNotLearner") return "membership: can only promote a learner member";
-  return errorText(code);
+  return promotionRefusals.find(([known]) => known === code)?.[2] ?? errorText(code);
 }
 
 export function showFeatures(registry: MetricRegistry, features: FeatureGates): void {

@@ -8,7 +8,7 @@ import type { Member } from "../member/contract.js";
 import { type JwtMethod, type JwtOptions, JwtTokens, jwtMethods } from "../net/api/auth/jwt.js";
 import { noTokens, simpleTokens, type Tokens } from "../net/api/auth/tokens.js";
 import { loadPem, type PemFile, readPrivateKey } from "../tls/pem.js";
-import { ConfigError } from "./flags/config-error.js";
+import { ConfigError, orConfigError } from "./flags/config-error.js";
 
 const jwtOptionNames = ["sign-method", "priv-key", "pub-key", "ttl"];
 const defaultTtl = "5m";
@@ -49,16 +49,9 @@ function jwtOptions(options: ReadonlyMap<string, string>, logger: Logger): JwtOp
   const method = jwtMethods.get(algorithm);
   if (method === undefined)
     throw new ConfigError(`--auth-token: unknown or missing sign-method ${JSON.stringify(algorithm)}`);
-  const ttlMs = readTtl(options.get("ttl") || defaultTtl);
+  const ttl = options.get("ttl") || defaultTtl;
+  const ttlMs = orConfigError("--auth-token: invalid ttl", () => parseDurationMs(ttl));
   return { algorithm, method, key: readKey(algorithm, method, options), ttlMs };
-}
-
-function readTtl(text: string): number {
-  try {
-    return parseDurationMs(text);
-  } catch (error) {
-    throw new ConfigError(`--auth-token: invalid ttl: ${(error as Error).message}`);
-  }
 }
 
 function readKey(algorithm: string, method: JwtMethod, options: ReadonlyMap<string, string>): KeyObject {
@@ -68,11 +61,7 @@ function readKey(algorithm: string, method: JwtMethod, options: ReadonlyMap<stri
   ): KeyObject | undefined => {
     const path = options.get(name) ?? "";
     if (path === "") return undefined;
-    try {
-      return parse(loadPem(path));
-    } catch (error) {
-      throw new ConfigError(`--auth-token: cannot use ${name}=${path}: ${(error as Error).message}`);
-    }
+    return orConfigError(`--auth-token: cannot use ${name}=${path}`, () => parse(loadPem(path)));
   };
   const isSecret = method.family === "secret";
   const privateKey = file("priv-key", isSecret ? ({ bytes }) => createSecretKey(bytes) : readPrivateKey);

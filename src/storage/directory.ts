@@ -1,6 +1,6 @@
 /** Directories that survive a power failure. Files are private to their owner, because they hold all data. */
 import { closeSync, fsyncSync, mkdirSync, openSync, statSync } from "node:fs";
-import { mkdir, open, rename } from "node:fs/promises";
+import { mkdir, open, rename, rm } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 
 /** Only the owner may read the data (CVE-2020-15113). */
@@ -36,14 +36,19 @@ export async function makeSubdirectory(directory: string): Promise<void> {
 /** Makes created, renamed and deleted entries of a directory durable, where the system can do that. */
 export async function syncDirectory(directory: string): Promise<void> {
   try {
-    const handle = await open(directory, "r");
-    try {
-      await handle.sync();
-    } finally {
-      await handle.close();
-    }
+    await syncPath(directory);
   } catch (error) {
     if (!cannotSync(error)) throw error;
+  }
+}
+
+/** Syncs a file or a directory that is not open. */
+export async function syncPath(path: string): Promise<void> {
+  const handle = await open(path, "r");
+  try {
+    await handle.sync();
+  } finally {
+    await handle.close();
   }
 }
 
@@ -51,6 +56,14 @@ export async function syncDirectory(directory: string): Promise<void> {
 export async function renameDurably(from: string, to: string): Promise<void> {
   await rename(from, to);
   await syncDirectory(dirname(to));
+}
+
+/** Removes `path` if the work fails. On a full disk, each attempt would otherwise take more space. */
+export function removedOnFailure<Result>(path: string, work: () => Promise<Result>): Promise<Result> {
+  return work().catch(async (error: unknown) => {
+    await rm(path, { recursive: true, force: true });
+    throw error;
+  });
 }
 
 /** The synchronous form of `syncDirectory`: nothing else runs meanwhile. */

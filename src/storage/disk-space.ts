@@ -30,10 +30,13 @@ const known = new Map<string, number>();
 /** Errors: those of the system. */
 export async function spaceOf(directory: string): Promise<Space> {
   const figures = await statfs(directory);
-  const key = keyOf(directory, figures);
+  const key = `${figures.type} ${figures.bsize} ${directory}`;
   if (isFragmentSizeUnknown(figures) && !known.has(key)) {
-    const answer = promisify(execFile)("stat", questionFor(directory), { timeout: answerMsMax });
-    note(key, (await answer.catch(() => ({ stdout: "" }))).stdout);
+    // BusyBox understands these arguments too.
+    const answer = promisify(execFile)("stat", ["-f", "-c", "%S", "--", directory], { timeout: answerMsMax });
+    // Without an answer, the file system counts as one with a single size.
+    const { stdout } = await answer.catch(() => ({ stdout: "" }));
+    known.set(key, Number.parseInt(stdout, 10) || 0);
   }
   return spaceIn(figures, known.get(key));
 }
@@ -47,20 +50,6 @@ export function isFragmentSizeUnknown({ frsize, type, bsize }: FileSystemStats):
 export function spaceIn({ bsize, frsize, blocks, bavail }: FileSystemStats, fragmentBytes?: number): Space {
   const unitBytes = frsize || fragmentBytes || bsize;
   return { freeBytes: bavail * unitBytes, totalBytes: blocks * unitBytes };
-}
-
-function keyOf(directory: string, { type, bsize }: FileSystemStats): string {
-  return `${type} ${bsize} ${directory}`;
-}
-
-/** The arguments for `stat`. BusyBox understands them too. */
-function questionFor(directory: string): string[] {
-  return ["-f", "-c", "%S", "--", directory];
-}
-
-/** Without an answer, the file system counts as one with a single size. */
-function note(key: string, answer: string): void {
-  known.set(key, Number.parseInt(answer, 10) || 0);
 }
 
 /** The space of the fuller disk, if the Raft log is on another one than the store. */

@@ -4,9 +4,10 @@
  */
 
 import { X509Certificate } from "node:crypto";
-import { type Dirent, readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { type Dirent, readdirSync, readlinkSync } from "node:fs";
 import { join } from "node:path";
 import tls from "node:tls";
+import { readOptionalFile } from "../base/optional-file.js";
 import { type PemFile, readCertificates } from "./pem.js";
 
 interface CaLocations {
@@ -69,11 +70,7 @@ const certificates = /-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTI
 
 /** Files that cannot be read are ignored, as in Go. */
 function textOf(path: string): string | undefined {
-  try {
-    return readFileSync(path, "latin1");
-  } catch {
-    return undefined;
-  }
+  return readOptionalFile(path, "latin1");
 }
 
 function filesIn(folder: string): string[] {

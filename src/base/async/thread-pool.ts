@@ -1,6 +1,7 @@
 /** The thread pool of Node.js. A process has one, whose size is fixed by its first job. Node.js does not report that size. */
-import { access, readdirSync, readFileSync } from "node:fs";
+import { access, readdirSync } from "node:fs";
 import { limits } from "../limits.js";
+import { readOptionalFile } from "../optional-file.js";
 
 /** These three are libuv's. It names its threads since 1.50. */
 const defaultThreads = 4;
@@ -52,11 +53,7 @@ export function threadIds(): readonly number[] {
   }
 }
 
+/** Empty if the thread has exited. */
 function nameOf(thread: number): string {
-  try {
-    return readFileSync(`/proc/self/task/${thread}/comm`, "utf8").trimEnd();
-  } catch {
-    // The thread has exited.
-    return "";
-  }
+  return readOptionalFile(`/proc/self/task/${thread}/comm`)?.trimEnd() ?? "";
 }

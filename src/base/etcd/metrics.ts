@@ -93,7 +93,7 @@ export class MetricRegistry<Catalogue extends MetricCatalogue = typeof metricCat
     for (const [name, spec] of Object.entries(more)) {
       if (this.families.has(name)) continue;
       this.families.set(name, { spec, series: new Map() });
-      if (labelsOf(spec).length === 0) this.series(name, []);
+      if (!spec.labels?.length) this.series(name, []);
     }
     return this as unknown as MetricRegistry<More>;
   }
@@ -110,7 +110,7 @@ export class MetricRegistry<Catalogue extends MetricCatalogue = typeof metricCat
   /** From now on, `read` supplies the value of a counter at each scrape. Only for counters without labels. */
   follow(name: NameOf<Catalogue, "counter">, read: () => number): void {
     const family = this.families.get(name)!;
-    assert(labelsOf(family.spec).length === 0, `metric ${name} has labels`);
+    assert(!family.spec.labels?.length, `metric ${name} has labels`);
     const series = new Gauge();
     series.follow(read);
     family.series.set("", series);
@@ -150,7 +150,7 @@ export class MetricRegistry<Catalogue extends MetricCatalogue = typeof metricCat
 
   private series(name: string, labelValues: readonly string[]): Series {
     const { spec, series } = this.families.get(name)!;
-    const names = labelsOf(spec);
+    const names = spec.labels ?? [];
     assert(names.length === labelValues.length, `metric ${name} has ${names.length} labels`);
     // Sort labels by name, as Prometheus's Go client does: scripts search for whole lines.
     const labels = names
@@ -163,10 +163,6 @@ export class MetricRegistry<Catalogue extends MetricCatalogue = typeof metricCat
     series.set(labels, made);
     return made;
   }
-}
-
-function labelsOf({ labels = [] }: MetricSpec): readonly string[] {
-  return labels;
 }
 
 function makeSeries(spec: MetricSpec): Series {

@@ -1,6 +1,6 @@
 /** Which quorate this is: its release, and the commit that was built. */
-import { readFileSync } from "node:fs";
 import { builtFile } from "../built-file.js";
+import { readOptionalFile } from "../optional-file.js";
 import { quorateVersion, releaseText } from "./version.js";
 
 let known: { readonly commit: string | undefined } | undefined;
@@ -19,10 +19,5 @@ export function quorateRelease(): string {
 /** `build/build.mjs` writes the file. */
 function readCommit(): string | undefined {
   const file = builtFile("commit");
-  if (file === undefined) return undefined;
-  try {
-    return readFileSync(file, "utf8").trim() || undefined;
-  } catch {
-    return undefined;
-  }
+  return (file && readOptionalFile(file)?.trim()) || undefined;
 }

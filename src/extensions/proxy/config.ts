@@ -4,7 +4,7 @@ import type { X509Certificate } from "node:crypto";
 import type { FlagValues } from "../../base/flags/flag-values.js";
 import { limits } from "../../base/limits.js";
 import { commonNameOf } from "../../http2/tls/certificate-name.js";
-import { ConfigError } from "../../server/flags/config-error.js";
+import { ConfigError, orConfigError } from "../../server/flags/config-error.js";
 import { noTls } from "../../server/flags/no-tls.js";
 import { isExposed } from "../../server/flags/open-ports.js";
 import { tlsPolicy } from "../../server/flags/tls-policy.js";
@@ -95,12 +95,7 @@ function buildCluster(flags: FlagValues) {
 
 function checkCertificate(certFile: string): void {
   if (certFile === "") return;
-  let certificate: X509Certificate;
-  try {
-    certificate = readCertificates(loadPem(certFile))[0]!;
-  } catch (error) {
-    throw new ConfigError(`cannot use --cert: ${(error as Error).message}`);
-  }
+  const certificate = orConfigError("cannot use --cert", () => readCertificates(loadPem(certFile))[0]!);
   checkNameless(certificate, certFile);
 }
 

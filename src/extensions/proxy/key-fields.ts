@@ -4,6 +4,7 @@
  * fails that test.
  */
 import type { DescMessage } from "@bufbuild/protobuf";
+import { oncePerObject } from "../../base/collections/once-per-object.js";
 
 /** What a field of bytes holds. A user of a namespace sees each key without the prefix. */
 export type KeyFieldKind =
@@ -63,23 +64,15 @@ export const keyFields: Readonly<Record<string, Readonly<Record<string, KeyField
 /** Maps a field number to what the field holds, or to the nested message that contains keys. */
 export type KeyFields = ReadonlyMap<number, KeyFieldKind | DescMessage>;
 
-const fieldsOfTypes = new WeakMap<DescMessage, KeyFields>();
-
 /** The fields of a message in which a namespace changes something. */
-export function keyFieldsOf(type: DescMessage): KeyFields {
-  let kinds = fieldsOfTypes.get(type);
-  if (kinds === undefined) {
-    kinds = new Map(
-      type.fields.flatMap(({ name, number, message }) => {
-        const kind = message === undefined ? keyFields[type.typeName]?.[name] : message;
-        const isKept = typeof kind === "string" ? isUnchanged(kind) : !kind || !hasKeys(kind);
-        return isKept ? [] : [[number, kind!] as const];
-      }),
-    );
-    fieldsOfTypes.set(type, kinds);
-  }
-  return kinds;
-}
+export const keyFieldsOf = oncePerObject((type: DescMessage): KeyFields => {
+  const kinds = type.fields.flatMap(({ name, number, message }) => {
+    const kind = message === undefined ? keyFields[type.typeName]?.[name] : message;
+    const isKept = typeof kind === "string" ? isUnchanged(kind) : !kind || !hasKeys(kind);
+    return isKept ? [] : [[number, kind!] as const];
+  });
+  return new Map(kinds);
+});
 
 function isUnchanged(kind: KeyFieldKind): boolean {
   return kind === "no key" || kind === "of the cluster";

@@ -5,10 +5,10 @@
  * idle for longest. If all connections work, the new one is refused.
  */
 
-import { readFileSync } from "node:fs";
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
+import { readOptionalFile } from "../../base/optional-file.js";
 import { acceptedSocket } from "../../base/runtime/tls-server.js";
 import type { MemoryBudget } from "../../memory/budget.js";
 import { type MemoryAccount, MemoryUse, unlimitedAccount } from "../../memory/budget.js";
@@ -102,10 +102,6 @@ export function watchIdleConnections(http1: Server): void {
 
 /** The largest number of files and sockets that this process may have open; undefined if the system does not show it. */
 export function openFileLimit(): number | undefined {
-  try {
-    const limit = /^Max open files\s+(\d+)/m.exec(readFileSync("/proc/self/limits", "latin1"))?.[1];
-    return limit === undefined ? undefined : Number(limit);
-  } catch {
-    return undefined;
-  }
+  const limit = /^Max open files\s+(\d+)/m.exec(readOptionalFile("/proc/self/limits") ?? "")?.[1];
+  return limit === undefined ? undefined : Number(limit);
 }

@@ -107,7 +107,6 @@ const rpcs: {
   vitals: notCapable,
   clock: async (_request, asking) => {
     const answer = await get(etcdPaths.probing, asking);
-    if (answer.status !== 200) throw refused(etcdPaths.probing, answer);
     const { Now } = JSON.parse(answer.body.toString()) as { readonly Now?: string };
     const nowMs = Date.parse(Now ?? "");
     if (Number.isNaN(nowMs)) throw refused(etcdPaths.probing, answer);
@@ -129,7 +128,6 @@ export async function describeByHttp(
 /** Rejects if no member of etcd answers. */
 async function versionsAt(asking: AskOptions): Promise<EtcdVersions> {
   const answer = await get(etcdPaths.version, asking);
-  if (answer.status !== 200) throw refused(etcdPaths.version, answer);
   const versions = JSON.parse(answer.body.toString()) as Partial<EtcdVersions> & {
     readonly quorate?: string;
   };
@@ -163,12 +161,14 @@ async function describeEtcd(
 async function membersAt(asking: AskOptions): Promise<Pick<ClusterDirectory, "clusterId" | "members">> {
   const answer = await get(etcdPaths.members, asking);
   const clusterId = readId(String(answer.headers["x-etcd-cluster-id"]));
-  if (answer.status !== 200 || clusterId === undefined) throw refused(etcdPaths.members, answer);
+  if (clusterId === undefined) throw refused(etcdPaths.members, answer);
   return { clusterId, members: decodeMemberList(answer.body.toString()) };
 }
 
-function get(path: string, asking: AskOptions): Promise<Answer> {
-  return send({ method: "GET", path, headers: {} }, emptyBytes, asking);
+async function get(path: string, asking: AskOptions): Promise<Answer> {
+  const answer = await send({ method: "GET", path, headers: {} }, emptyBytes, asking);
+  if (answer.status !== 200) throw refused(path, answer);
+  return answer;
 }
 
 function post(path: string, body: Uint8Array, asking: AskOptions): Promise<Answer> {

@@ -1,8 +1,11 @@
 /** The RPCs of `ports/peer-rpcs.ts` as calls of the gRPC service. */
+
+import { limits } from "../../base/limits.js";
 import type { AnswerOf, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
 import { PeersDefinition } from "../../gen/peer.js";
 import type { CallMetadata, GrpcChannel } from "../../http2/client/client.js";
 import { pathOf } from "../../http2/grpc/generated-codec.js";
+import type { UnaryMethod } from "../../http2/rpc.js";
 import type { ConnectPeer } from "./lane.js";
 import { rpcError } from "./refusal-status.js";
 import { type RpcCodec, rpcCodecs } from "./rpc-codecs.js";
@@ -60,4 +63,13 @@ export async function connectToAny<Channel>(
     }
   }
   throw failure;
+}
+
+/** The serving end of an RPC between members. `handle` decodes the request, and encodes the answer. */
+export function peerRpcMethod(
+  path: string,
+  handle: UnaryMethod<Uint8Array, Uint8Array>["handle"],
+): UnaryMethod<Uint8Array, Uint8Array> {
+  const same = (bytes: Uint8Array): Uint8Array => bytes;
+  return { kind: "unary", path, decode: same, encode: same, requestBytesMax: limits.peerRpcBytesMax, handle };
 }

@@ -5,27 +5,17 @@ import type { StoreSnapshot } from "../../core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
 import { encodeParts } from "../../core/raft/message-codec.js";
 import { askAt, askThrough, connectToAny } from "./ask.js";
-import { type ConnectPeer, Lane, type PeerCall, type PeerChannel } from "./lane.js";
-import type { Link, LinkDeps } from "./link.js";
+import { Lane, type LaneDeps, type PeerCall, type PeerChannel } from "./lane.js";
+import type { Link } from "./link.js";
 import { introductionMetadata, type LaneName } from "./metadata.js";
 import { streamSnapshot } from "./snapshots.js";
-
-export interface GrpcLinkDeps extends LinkDeps {
-  readonly connect: ConnectPeer;
-  /** A server answers at the peer's URL, but not in gRPC. */
-  readonly otherProtocol: () => void;
-  /** A connection that this member had opened has ended. */
-  readonly broke: () => void;
-  /** See `PeerSilence.wasRecent`. */
-  readonly wasSilent: () => boolean;
-}
 
 export class GrpcLink implements Link {
   private readonly lanes: Readonly<Record<LaneName, Lane>>;
   private readonly sent: Counter;
   private readonly sendFailures: Counter;
 
-  constructor(private readonly deps: GrpcLinkDeps) {
+  constructor(private readonly deps: Omit<LaneDeps, "sent" | "received">) {
     const { metrics, peer } = deps;
     this.sent = metrics.counter("etcd_network_peer_sent_bytes_total", peer);
     this.sendFailures = metrics.counter("etcd_network_peer_sent_failures_total", peer);

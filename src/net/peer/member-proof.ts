@@ -10,12 +10,11 @@
 import type { X509Certificate } from "node:crypto";
 import type { MemberId } from "../../base/brand.js";
 import { emptyBytes, equalBytes } from "../../base/bytes.js";
-import { limits } from "../../base/limits.js";
 import { CallerKeyResponse, PeersDefinition } from "../../gen/peer.js";
 import { pathOf } from "../../http2/grpc/generated-codec.js";
 import type { UnaryMethod } from "../../http2/rpc.js";
 import { scaledWaitMs, type Timers } from "../../member/settings.js";
-import { connectToAny } from "./ask.js";
+import { connectToAny, peerRpcMethod } from "./ask.js";
 import type { ConnectPeer } from "./lane.js";
 
 /** The timeout for the connection, and again for the answer, ms, before `scaledWaitMs`. */
@@ -78,15 +77,8 @@ function keyOf({ publicKey }: X509Certificate): Buffer {
 export function callerKeyMethod(
   own: () => Promise<X509Certificate | undefined>,
 ): UnaryMethod<Uint8Array, Uint8Array> {
-  return {
-    kind: "unary",
-    path: callerKeyPath,
-    decode: (bytes) => bytes,
-    encode: (bytes) => bytes,
-    requestBytesMax: limits.peerRpcBytesMax,
-    handle: async () => {
-      const certificate = await own();
-      return CallerKeyResponse.encode({ key: certificate ? keyOf(certificate) : emptyBytes }).finish();
-    },
-  };
+  return peerRpcMethod(callerKeyPath, async () => {
+    const certificate = await own();
+    return CallerKeyResponse.encode({ key: certificate ? keyOf(certificate) : emptyBytes }).finish();
+  });
 }

@@ -44,6 +44,9 @@ const kindNumbers = {
   repair: ChangeKind.REPAIR,
 } as const;
 
+const emptyRequest = { toRequest: () => ({}), fromRequest: () => undefined };
+const emptyAnswer = { toAnswer: () => ({}), fromAnswer: () => undefined };
+
 const forms: {
   readonly [Name in PeerRpc]: RpcForm<
     RequestOf<Name>,
@@ -89,8 +92,7 @@ const forms: {
     asker: "member",
     toRequest: (delayMs) => ({ delayMs }),
     fromRequest: ({ delayMs }) => delayMs,
-    toAnswer: () => ({}),
-    fromAnswer: () => undefined,
+    ...emptyAnswer,
   },
   changeMembers: {
     asker: "member",
@@ -158,8 +160,7 @@ const forms: {
   describe: {
     // A new member knows neither the id of the cluster nor its own.
     asker: "anyone",
-    toRequest: () => ({}),
-    fromRequest: () => undefined,
+    ...emptyRequest,
     toAnswer: ({ clusterVersion = "", members, removed = [], backups, origin, ...same }) => ({
       ...same,
       removed: [...removed],
@@ -209,8 +210,7 @@ const forms: {
   },
   vitals: {
     asker: "member",
-    toRequest: () => ({}),
-    fromRequest: () => undefined,
+    ...emptyRequest,
     toAnswer: ({ syncMs, diskMs, cpuWaitMs, applied, degradation = "", brokenLinks, ...rest }) => ({
       ...rest,
       brokenLinks: [...brokenLinks],
@@ -236,20 +236,17 @@ const forms: {
     asker: "member",
     toRequest: (report) => ({ ...report, applied: BigInt(report.applied) }),
     fromRequest: (report) => ({ ...report, applied: Number(report.applied) }),
-    toAnswer: () => ({}),
-    fromAnswer: () => undefined,
+    ...emptyAnswer,
   },
   watermark: {
     asker: "member",
     toRequest: ({ dataId, term, index }) => ({ dataId, term: BigInt(term), index: BigInt(index) }),
     fromRequest: ({ dataId, term, index }) => ({ dataId, term: Number(term), index: Number(index) }),
-    toAnswer: () => ({}),
-    fromAnswer: () => undefined,
+    ...emptyAnswer,
   },
   clock: {
     asker: "member",
-    toRequest: () => ({}),
-    fromRequest: () => undefined,
+    ...emptyRequest,
     toAnswer: (nowMs) => ({ nowMs: BigInt(Math.round(nowMs)) }),
     fromAnswer: ({ nowMs }) => Number(nowMs),
   },
@@ -263,15 +260,13 @@ const forms: {
   },
   sizeFile: {
     asker: "member",
-    toRequest: () => ({}),
-    fromRequest: () => undefined,
+    ...emptyRequest,
     toAnswer: (size) => ({ size }),
     fromAnswer: ({ size }) => size,
   },
   joinFlags: {
     asker: "member",
-    toRequest: () => ({}),
-    fromRequest: () => undefined,
+    ...emptyRequest,
     toAnswer: (flags) => flags,
     fromAnswer: (flags) => flags,
   },

@@ -30,6 +30,7 @@ import type {
   UnaryMethod,
 } from "../../http2/rpc.js";
 import type { BufferPool } from "../../memory/port.js";
+import { peerRpcMethod } from "./ask.js";
 import { lineageText, watermarkText } from "./introduction.js";
 import { echoPath, type PeerCall, raftPath } from "./lane.js";
 import {
@@ -200,17 +201,10 @@ function attach(peer: Peer, call: CallContext, own: PeerCall, links: CalledLinks
 }
 
 function echoMethod(deps: PeerServiceDeps): UnaryMethod<Uint8Array, Uint8Array> {
-  return {
-    kind: "unary",
-    path: echoPath,
-    decode: (bytes) => bytes,
-    encode: (bytes) => bytes,
-    requestBytesMax: limits.peerRpcBytesMax,
-    handle: async (padding, call) => {
-      await admitted(call, "member", deps);
-      return padding;
-    },
-  };
+  return peerRpcMethod(echoPath, async (padding, call) => {
+    await admitted(call, "member", deps);
+    return padding;
+  });
 }
 
 /** The call of a peer that this member may not be able to call. */
@@ -288,18 +282,11 @@ function rpcMethod<Name extends PeerRpc>(
   deps: PeerServiceDeps,
 ): UnaryMethod<Uint8Array, Uint8Array> {
   const codec: RpcCodec<RequestOf<Name>, AnswerOf<Name>> = rpcCodecs[rpc];
-  return {
-    kind: "unary",
-    path: pathOf(PeersDefinition, rpc),
-    decode: (bytes) => bytes,
-    encode: (bytes) => bytes,
-    requestBytesMax: limits.peerRpcBytesMax,
-    handle: async (bytes, call) => {
-      if (codec.asker !== "anyone") await admitted(call, codec.asker, deps);
-      const request = codec.decodeRequest(bytes);
-      if (rpc === "renewLeases") await sleepAt("beforeServeHTTPLeaseRenew");
-      const timeoutMs = Math.min(call.timeoutMs ?? limits.peerAnswerMsMax, limits.peerAnswerMsMax);
-      return codec.encodeAnswer(await deps.answers[rpc](request, timeoutMs), request);
-    },
-  };
+  return peerRpcMethod(pathOf(PeersDefinition, rpc), async (bytes, call) => {
+    if (codec.asker !== "anyone") await admitted(call, codec.asker, deps);
+    const request = codec.decodeRequest(bytes);
+    if (rpc === "renewLeases") await sleepAt("beforeServeHTTPLeaseRenew");
+    const timeoutMs = Math.min(call.timeoutMs ?? limits.peerAnswerMsMax, limits.peerAnswerMsMax);
+    return codec.encodeAnswer(await deps.answers[rpc](request, timeoutMs), request);
+  });
 }

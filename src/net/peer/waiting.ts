@@ -1,13 +1,12 @@
 /** The peer service of a process that is no member yet (core/start/waiting.ts), and its caller. */
 import { emptyBytes } from "../../base/bytes.js";
-import { limits } from "../../base/limits.js";
 import type { PeerAnswer, WaitingProcess } from "../../core/start/waiting.js";
 import { PeersDefinition, WaitingResponse } from "../../gen/peer.js";
 import type { GrpcChannel } from "../../http2/client/client.js";
 import { pathOf } from "../../http2/grpc/generated-codec.js";
-import type { CallContext, RpcMethod, UnaryMethod } from "../../http2/rpc.js";
+import type { RpcMethod } from "../../http2/rpc.js";
 import type { StartLoop } from "../../member/start/start-loop.js";
-import { type AskOptions, askThrough } from "./ask.js";
+import { type AskOptions, askThrough, peerRpcMethod } from "./ask.js";
 import { speaksOtherProtocol } from "./refusal-status.js";
 import { rpcCodecs } from "./rpc-codecs.js";
 
@@ -20,11 +19,11 @@ export function waitingMethods(
 ): readonly RpcMethod[] {
   const { decodeRequest, encodeAnswer } = rpcCodecs.confirmJoin;
   return [
-    method(waitingPath, (_bytes, call) => {
+    peerRpcMethod(waitingPath, (_bytes, call) => {
       if (call.metadata(askerKey) !== loop.process.dataId) loop.noteCall(call.metadata(":authority"));
       return encode(loop.process);
     }),
-    method(pathOf(PeersDefinition, "confirmJoin"), (bytes) => {
+    peerRpcMethod(pathOf(PeersDefinition, "confirmJoin"), (bytes) => {
       const nonce = decodeRequest(bytes);
       return encodeAnswer(loop.confirmJoin(nonce), nonce);
     }),
@@ -44,14 +43,6 @@ export async function askProcess(
     if (!speaksOtherProtocol(error)) throw error;
     return { kind: "member", directory: await askThrough(channel, "describe", undefined, asking) };
   }
-}
-
-function method(
-  path: string,
-  handle: (bytes: Uint8Array, call: CallContext) => Uint8Array,
-): UnaryMethod<Uint8Array, Uint8Array> {
-  const same = (bytes: Uint8Array): Uint8Array => bytes;
-  return { kind: "unary", path, decode: same, encode: same, requestBytesMax: limits.peerRpcBytesMax, handle };
 }
 
 function encode({ state, agreement, ...same }: WaitingProcess): Uint8Array {

@@ -13,12 +13,8 @@ import { ConfigError } from "../flags/config-error.js";
 
 export const newDataId = (): string => randomBytes(8).toString("hex");
 
-interface MemberLocation {
-  /** `<data-dir>/member`, or where a restore prepares it. */
-  readonly memberDir: string;
-}
-
-export function writeLineage({ memberDir }: MemberLocation, record: LineageRecord): void {
+/** `memberDir`: `<data-dir>/member`, or where a restore prepares it. */
+export function writeLineage(memberDir: string, record: LineageRecord): void {
   replaceFileNow(join(memberDir, "lineage"), contentOf(record));
 }
 
@@ -32,7 +28,7 @@ export function contentOf(record: object): string {
  * The file of a running member. It is written in the background, because a member with a stalled disk must still accept a new peer. After
  * a crash before the write, the member learns that peer's lineage again.
  */
-export class LineageFile implements MemberLocation {
+export class LineageFile {
   readonly memberDir: string;
   /** Resolves when the last change is written. Never rejects. */
   saved = Promise.resolve();
@@ -58,7 +54,7 @@ export class LineageFile implements MemberLocation {
 
 /** The lineage of a member without a log, which is about to get one. A start that was interrupted has written it already. */
 export function newLineage(location: LineageFile, nowMs: number, dataId = newDataId()): KnownPeers {
-  const record = readLineage(location) ?? {
+  const record = readLineage(location.memberDir) ?? {
     dataId,
     backupId: undefined,
     inLog: true,
@@ -66,7 +62,7 @@ export function newLineage(location: LineageFile, nowMs: number, dataId = newDat
     sinceMs: Math.floor(nowMs),
   };
   makeDirectory(location.memberDir);
-  writeLineage(location, record);
+  writeLineage(location.memberDir, record);
   return keeping(location, record);
 }
 
@@ -78,11 +74,11 @@ export function existingLineage(
   location: LineageFile,
   { walDir, loggedId }: { readonly walDir: string; readonly loggedId: string | undefined },
 ): KnownPeers {
-  let record = readLineage(location);
+  let record = readLineage(location.memberDir);
   if (record === undefined) {
     const dataId = loggedId ?? newDataId();
     record = { dataId, backupId: "", inLog: loggedId !== undefined, known: {} };
-    writeLineage(location, record);
+    writeLineage(location.memberDir, record);
   }
   if (loggedId !== (record.inLog ? record.dataId : undefined)) {
     throw new ConfigError(
@@ -100,14 +96,14 @@ function keeping(file: LineageFile, record: LineageRecord): KnownPeers {
 /** Undefined if the file is missing or damaged. */
 export function intactLineage(memberDir: string): LineageRecord | undefined {
   try {
-    return readLineage({ memberDir });
+    return readLineage(memberDir);
   } catch (error) {
     if (error instanceof DamageError) return undefined;
     throw error;
   }
 }
 
-function readLineage({ memberDir }: MemberLocation): LineageRecord | undefined {
+function readLineage(memberDir: string): LineageRecord | undefined {
   return readRecord(join(memberDir, "lineage"));
 }
 

@@ -12,7 +12,7 @@ import type { OpenedLog } from "../../member/ports.js";
 import { decodeIdentity, encodeIdentity } from "../../member/start/log-identity.js";
 import { pause } from "../../member/timers/pause.js";
 import { ReservedHeadroom } from "../../storage/disk-headroom.js";
-import { openInstalledStore, openRevisionStore } from "../../storage/leveldb/open-revision-store.js";
+import { openRevisionStore } from "../../storage/leveldb/open-revision-store.js";
 import type { RevisionStoreDeps } from "../../storage/leveldb/store-deps.js";
 import { refusal } from "../../storage/refusal.js";
 import { ReserveFile } from "../../storage/reserve-file.js";
@@ -91,11 +91,6 @@ export async function storeFailure(config: ServerConfig, error: unknown): Promis
 export function asRefusal(path: string, error: unknown): unknown {
   const isSystemError = error instanceof Error && "syscall" in error;
   return isSystemError ? refusal(path, error) : error;
-}
-
-/** Opens the store after a received snapshot was installed, while the member runs. */
-export async function reopenStore(config: ServerConfig, deps: RevisionStoreDeps): Promise<RevisionStore> {
-  return openInstalledStore(storeDirectory(config), deps.memory.shares, deps);
 }
 
 async function openOrCreateLog(

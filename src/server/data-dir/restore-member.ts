@@ -90,7 +90,7 @@ export async function restoreMember(
     const backupId = backupIdOf(snapshotRecord, flags);
     const timeline = { id: `restored-${backupId}`, bump: flags.revisionBump };
     await withClosedStore(store, silentLogger, (opened) => startTimeline(opened, snapshotRecord, timeline));
-    writeLineage({ memberDir: unfinished }, { dataId, backupId, replayedIndex, inLog: true, known: {} });
+    writeLineage(unfinished, { dataId, backupId, replayedIndex, inLog: true, known: {} });
     keepEtcdOut(unfinished);
     await writeLog(walDir ?? join(unfinished, "wal"), encodeIdentity(founding, dataId), snapshotRecord);
     await renameDurably(unfinished, member);

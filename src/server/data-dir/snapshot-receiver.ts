@@ -14,6 +14,7 @@ import type {
 import type { RunningMember } from "../../member/member.js";
 import { pause } from "../../member/timers/pause.js";
 import { receiveEtcdSnapshot } from "../../storage/etcd/receive-etcd-snapshot.js";
+import { openInstalledStore } from "../../storage/leveldb/open-revision-store.js";
 import type { RevisionStoreDeps } from "../../storage/leveldb/store-deps.js";
 import { silentStoreObserver } from "../../storage/leveldb/store-observer.js";
 import { NextStoresOnDisk } from "../../storage/snapshot/next-stores.js";
@@ -21,7 +22,7 @@ import { PartialSnapshots } from "../../storage/snapshot/partial-snapshots.js";
 import { receiveSnapshot, type SnapshotOnDisk } from "../../storage/snapshot/receive-snapshot.js";
 import { diskFullRetryMs, isDiskFull, writeWithReserve } from "../../storage/write-with-reserve.js";
 import type { ServerConfig } from "../flags/server-config.js";
-import { reopenStore, storeDirectory } from "./open-storage.js";
+import { storeDirectory } from "./open-storage.js";
 
 export interface SnapshotReceiverDeps {
   readonly storeDeps: RevisionStoreDeps;
@@ -107,7 +108,7 @@ function installableOn(
       await storeDeps.headroom.lend(0, () => snapshot.install());
       // A collection that began before the old state was freed would keep it, and V8 would end the process when the new one fills the rest.
       if (getHeapStatistics().used_heap_size > storeDeps.memory.limits.heapLimitBytes / 3) collectNow();
-      return reopenStore(config, storeDeps);
+      return openInstalledStore(storeDirectory(config), storeDeps.memory.shares, storeDeps);
     },
     discard: () => snapshot.discard(),
     keep: (id) => snapshot.keep(id),

@@ -5,7 +5,7 @@ import { limits } from "../../base/limits.js";
 import type { AssembleOptions, AutoCompaction } from "../../member/settings.js";
 import { type Extension, opener } from "../extension.js";
 import { buildTls, buildTlsPolicy } from "./build-tls.js";
-import { ConfigError } from "./config-error.js";
+import { ConfigError, orConfigError } from "./config-error.js";
 import { dataDirOf, separateWalDirOf, usualWalDir } from "./data-dir-flag.js";
 import { buildLogConfig } from "./log-config.js";
 import type { MemberSettings } from "./member-settings.js";
@@ -331,13 +331,11 @@ function buildAutoCompaction(values: MemberSettings): AutoCompaction {
 }
 
 function readRetention(text: string): number {
-  try {
+  return orConfigError("error parsing CompactionRetention", () => {
     const retentionMs = parseDurationMs(text);
     if (retentionMs >= 0) return retentionMs;
     throw new GoValueError(`time: invalid duration ${JSON.stringify(text)}`);
-  } catch (error) {
-    throw new ConfigError(`error parsing CompactionRetention: ${(error as Error).message}`);
-  }
+  });
 }
 
 /** bcrypt allows no other costs. etcd then uses the default too. */

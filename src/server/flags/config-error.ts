@@ -8,3 +8,12 @@ export class ConfigError extends Error {
 
 /** This member cannot form or join a cluster. etcd logs such a failure as "discovery failed". */
 export class DiscoveryError extends ConfigError {}
+
+/** Returns what `read` returns. Any error of it becomes a ConfigError, whose message begins with `context`. */
+export function orConfigError<Value>(context: string, read: () => Value): Value {
+  try {
+    return read();
+  } catch (error) {
+    throw new ConfigError(`${context}: ${(error as Error).message}`);
+  }
+}

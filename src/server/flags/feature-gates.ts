@@ -1,7 +1,7 @@
 /** The features of `--feature-gates`, under etcd's names. etcd has no AdmissionControl. */
 
 import { parseBool, splitOnce } from "../../base/go/values.js";
-import { ConfigError } from "./config-error.js";
+import { ConfigError, orConfigError } from "./config-error.js";
 
 export type FeatureStage = "ALPHA" | "BETA";
 
@@ -85,17 +85,10 @@ function parseAssignments(text: string): ReadonlyMap<FeatureName, boolean> {
     const [name, value] = splitOnce(assignment, "=");
     const trimmed = name.trim();
     if (value === undefined) throw new ConfigError(`missing bool value for ${trimmed}`);
-    const enabled = readValue(trimmed, value.trim());
+    const word = value.trim();
+    const enabled = orConfigError(`invalid value of ${trimmed}=${word}, err`, () => parseBool(word));
     if (!Object.hasOwn(featureSpecs, trimmed)) throw new ConfigError(`unrecognized feature gate: ${trimmed}`);
     given.set(trimmed as FeatureName, enabled);
   }
   return given;
-}
-
-function readValue(name: string, value: string): boolean {
-  try {
-    return parseBool(value);
-  } catch (error) {
-    throw new ConfigError(`invalid value of ${name}=${value}, err: ${(error as Error).message}`);
-  }
 }

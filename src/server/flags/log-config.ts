@@ -1,6 +1,6 @@
 /** Builds the configuration of the log. */
 import { type LogLevel, logLevels } from "../../base/logger.js";
-import { ConfigError } from "./config-error.js";
+import { ConfigError, orConfigError } from "./config-error.js";
 import type { LogConfig, LogRotation } from "./config-parts.js";
 import type { MemberSettings } from "./member-settings.js";
 
@@ -63,12 +63,7 @@ function buildRotation(outputs: readonly string[], values: MemberSettings): LogR
 
 /** Like etcd, this ignores the case of keys, and the key "filename", because `--log-outputs` has the name. */
 function parseRotation(json: string): ReadonlyMap<string, unknown> {
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(json);
-  } catch (error) {
-    throw new ConfigError(`improperly formatted log rotation config: ${(error as Error).message}`);
-  }
+  const parsed: unknown = orConfigError("improperly formatted log rotation config", () => JSON.parse(json));
   if (typeof parsed !== "object" || Array.isArray(parsed)) {
     throw new ConfigError("invalid log rotation config: it is not an object");
   }

@@ -2,16 +2,12 @@
  * Finds the IPv4 address of the interface with the default route. A member advertises it if it listens on all interfaces
  * and no flag gives its address. Works only on Linux; returns undefined on other systems.
  */
-import { readFileSync } from "node:fs";
 import { hostAddresses } from "../../base/host-addresses.js";
+import { readOptionalFile } from "../../base/optional-file.js";
 
 export function findDefaultHost(): string | undefined {
-  let routes: string;
-  try {
-    routes = readFileSync("/proc/net/route", "utf8");
-  } catch {
-    return undefined;
-  }
+  const routes = readOptionalFile("/proc/net/route");
+  if (routes === undefined) return undefined;
   const addresses = hostAddresses()[defaultInterface(routes) ?? ""];
   return addresses?.find((address) => address.family === "IPv4")?.address;
 }

@@ -4,8 +4,8 @@
  */
 import type { SrvRecord } from "node:dns";
 import { resolveSrv as resolveExactly } from "node:dns/promises";
-import { readFileSync } from "node:fs";
 import { hostname } from "node:os";
+import { readOptionalFile } from "../../base/optional-file.js";
 
 export interface SearchConfig {
   /** The search domains, without dots at the end. */
@@ -20,7 +20,8 @@ const ndotsMax = 15;
 
 /** Rejects with the error for `name` itself if there are no records under any of its names. */
 export async function resolveSrv(name: string): Promise<readonly SrvRecord[]> {
-  return searchSrv(name, readSearchConfig(), resolveExactly);
+  const config = parseResolvConf(readOptionalFile("/etc/resolv.conf") ?? "", hostname());
+  return searchSrv(name, config, resolveExactly);
 }
 
 export async function searchSrv(
@@ -45,16 +46,6 @@ function searchedNames(name: string, { domains, ndots }: SearchConfig): readonly
   const longer = domains.map((domain) => `${name}.${domain}`).filter(({ length }) => length <= nameLengthMax);
   const dots = name.split(".").length - 1;
   return dots >= ndots ? [name, ...longer] : [...longer, name];
-}
-
-function readSearchConfig(): SearchConfig {
-  let text = "";
-  try {
-    text = readFileSync("/etc/resolv.conf", "utf8");
-  } catch {
-    // Other systems have no such file.
-  }
-  return parseResolvConf(text, hostname());
 }
 
 /** Reads resolv.conf(5). If it names no domain, that of the machine's own name counts. */

@@ -6,6 +6,7 @@
 import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { oneAtATime } from "../../base/async/one-at-a-time.js";
+import { oncePerObject } from "../../base/collections/once-per-object.js";
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
 import type { Logger } from "../../base/logger.js";
 import type { CertificateReport, ClientCertificate, IssuerClients } from "../../gen/quorate.js";
@@ -242,9 +243,6 @@ function nameOf({ kind, path }: CertificateFile): string {
   return `${kind} ${path}`;
 }
 
-const contents = new WeakMap<CertificateFile, string>();
-
-function contentOf(file: CertificateFile): string {
-  if (!contents.has(file)) contents.set(file, file.certificates.map((one) => one.fingerprint256).join());
-  return contents.get(file)!;
-}
+const contentOf = oncePerObject((file: CertificateFile) =>
+  file.certificates.map((one) => one.fingerprint256).join(),
+);

@@ -9,6 +9,7 @@
  * | a CA beside its successor in a bundle       | only if a certificate that outlives it needs it   |
  */
 import type { X509Certificate } from "node:crypto";
+import { oncePerObject } from "../../base/collections/once-per-object.js";
 import { hasIssued } from "../../tls/certificate-chain.js";
 import type { CertificateFile } from "./certificate-files.js";
 
@@ -31,18 +32,11 @@ export interface DatedCertificate {
 /** A certificate, followed by its issuers. */
 export type Chain = readonly DatedCertificate[];
 
-const datedBefore = new WeakMap<X509Certificate, DatedCertificate>();
-
-export function datedCertificate(x509: X509Certificate): DatedCertificate {
-  let known = datedBefore.get(x509);
-  if (known === undefined) {
-    // Node.js gives undefined for an empty name, against its types.
-    const { subject = "", issuer = "", validFrom, validTo } = x509;
-    known = { x509, subject, issuer, startMs: Date.parse(validFrom), endMs: Date.parse(validTo) };
-    datedBefore.set(x509, known);
-  }
-  return known;
-}
+export const datedCertificate = oncePerObject((x509: X509Certificate): DatedCertificate => {
+  // Node.js gives undefined for an empty name, against its types.
+  const { subject = "", issuer = "", validFrom, validTo } = x509;
+  return { x509, subject, issuer, startMs: Date.parse(validFrom), endMs: Date.parse(validTo) };
+});
 
 export function dueMs(certificate: DatedCertificate, isCa: boolean): number {
   return certificate.endMs - Math.min(isCa ? caNoticeMs : noticeMs, noticeShare * lifeMs(certificate));

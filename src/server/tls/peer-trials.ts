@@ -13,7 +13,7 @@ import type { Member } from "../../member/contract.js";
 import { answerTo, type OpenRequest } from "../../net/etcd-peer/exchange.js";
 import { etcdPaths } from "../../net/etcd-peer/protocol.js";
 import { refusingSide } from "../../tls/tls-error.js";
-import { parseServerUrl, usesTls } from "../flags/urls.js";
+import { loggedUrls, usesTls } from "../flags/urls.js";
 import { renewalMsMax } from "./certificate-files.js";
 
 /** Reports reuse a handshake for this long, ms, unless an own file changes: `top` asks every second. So a peer's fault shows as soon as an own one. */
@@ -79,11 +79,7 @@ export function peerTrials(files: TrialFiles, deps: TrialDeps): PeerTrials {
 
 /** The member list may have a URL that this release cannot parse. */
 function hasTls(url: string): boolean {
-  try {
-    return usesTls(parseServerUrl(url));
-  } catch {
-    return false;
-  }
+  return loggedUrls([url]).some(usesTls);
 }
 
 function pathFor(side: Refusal["side"], { certFile, clientCertFile, trustedCaFile }: TrialFiles): string {

@@ -8,7 +8,7 @@ import type { TlsListenOptions } from "../../http2/server/server-contract.js";
 import { type ClientTls, clientTls, oncePerText, type ServerTrust } from "../../http2/tls/client-tls.js";
 import { type ChainFault, chainFault } from "../../tls/certificate-chain.js";
 import { chainError } from "../../tls/tls-error.js";
-import { ConfigError } from "../flags/config-error.js";
+import { ConfigError, orConfigError } from "../flags/config-error.js";
 import type { TlsPolicy } from "../flags/config-parts.js";
 import type { TlsConfig } from "../flags/server-config.js";
 import type { Resolver } from "./address-check.js";
@@ -149,11 +149,7 @@ function pairOf(kind: string, cert: string, key: string): readonly string[] {
 }
 
 function readForStart<Value>(read: () => Value): Value {
-  try {
-    return read();
-  } catch (error) {
-    throw new ConfigError(`cannot use the TLS files: ${(error as Error).message}`);
-  }
+  return orConfigError("cannot use the TLS files", read);
 }
 
 export interface DialTls {

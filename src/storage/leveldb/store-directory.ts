@@ -14,12 +14,19 @@
  * The next start removes everything that is not active and no next store, while it holds the lock of the active LevelDB. A replaced
  * database is removed earlier, once the new one is open.
  */
-import { copyFile, link, mkdir, open, readdir, readFile, rm, stat } from "node:fs/promises";
+import { copyFile, link, mkdir, readdir, readFile, rm, stat } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { assert } from "../../base/assert.js";
 import { latin1ToBytes } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
-import { directoryMode, makeSubdirectory, renameDurably, syncDirectory } from "../directory.js";
+import {
+  directoryMode,
+  ignoreMissing,
+  makeSubdirectory,
+  renameDurably,
+  syncDirectory,
+  syncPath,
+} from "../directory.js";
 import { refusal } from "../refusal.js";
 import { replaceFile, unfinishedEnding } from "../replace-file.js";
 import { damagedStore } from "./damage.js";
@@ -36,10 +43,7 @@ export function databaseName(number: number): string {
 
 /** The name of the active database; undefined in a new directory. */
 export async function readActive(directory: string): Promise<string | undefined> {
-  const text = await readFile(join(directory, activeFile), "latin1").catch((error: NodeJS.ErrnoException) => {
-    if (error.code === "ENOENT") return undefined;
-    throw error;
-  });
+  const text = await readFile(join(directory, activeFile), "latin1").catch(ignoreMissing);
   if (text === undefined) return undefined;
   if (text === "") throw refusal(`revision store ${directory}`, `the file "${activeFile}" is empty`);
   const name = text.split(" ")[0]!;
@@ -121,12 +125,7 @@ export async function copyNext(path: string, incoming: IncomingDirectory): Promi
 
 async function copyWhole(from: string, to: string): Promise<void> {
   await copyFile(from, to);
-  const copy = await open(to, "r");
-  try {
-    await copy.sync();
-  } finally {
-    await copy.close();
-  }
+  await syncPath(to);
 }
 
 /** Removes a next store, and those that were made before it. */

@@ -5,6 +5,7 @@
 
 import { rm } from "node:fs/promises";
 import type { RevisionStore, StoreSnapshot } from "../../core/ports/revision-store.js";
+import { removedOnFailure } from "../directory.js";
 import { openLevelStore } from "../leveldb/level/level-store.js";
 import { LevelRevisionStore } from "../leveldb/revision-store.js";
 import type { RevisionStoreDeps } from "../leveldb/store-deps.js";
@@ -70,12 +71,4 @@ export class NextStoresOnDisk {
       return { copy, store };
     });
   }
-}
-
-/** Removes `path` if the work fails. On a full disk, each attempt would otherwise take more space. */
-function removedOnFailure<Result>(path: string, work: () => Promise<Result>): Promise<Result> {
-  return work().catch(async (error: unknown) => {
-    await rm(path, { recursive: true, force: true });
-    throw error;
-  });
 }

@@ -6,9 +6,9 @@ import { rm } from "node:fs/promises";
 import type { Clock } from "../../core/ports/clock.js";
 import type { BlockTaker } from "../../core/ports/revision-store.js";
 import type { MemoryShares } from "../../memory/port.js";
-import { makeSubdirectory } from "../directory.js";
+import { makeSubdirectory, removedOnFailure } from "../directory.js";
 import { allBlocks } from "../leveldb/keys.js";
-import { openLevelStore } from "../leveldb/level/level-store.js";
+import { withLevelStore } from "../leveldb/level/level-store.js";
 import { type IncomingDirectory, makeIncoming } from "../leveldb/store-directory.js";
 import { encodeHeld } from "./held-blocks.js";
 
@@ -64,26 +64,19 @@ export class PartialSnapshots {
   private async begin(share: (target: BlockTaker) => Promise<void>): Promise<IncomingDirectory> {
     await makeSubdirectory(this.directory);
     const begun = await makeIncoming(this.directory);
-    try {
-      const ordered = await openLevelStore(begun.path, { create: true, shares: this.shares });
-      await share(ordered).finally(() => ordered.close());
-      return begun;
-    } catch (error) {
-      await remove(begun);
-      throw error;
-    }
+    await removedOnFailure(begun.path, () =>
+      withLevelStore(begun.path, { create: true, shares: this.shares }, share),
+    );
+    return begun;
   }
 }
 
-async function listBlocks({ path }: IncomingDirectory, shares: MemoryShares): Promise<Uint8Array> {
-  const ordered = await openLevelStore(path, { create: true, shares });
-  try {
+function listBlocks({ path }: IncomingDirectory, shares: MemoryShares): Promise<Uint8Array> {
+  return withLevelStore(path, { create: true, shares }, async (ordered) => {
     const keys: Uint8Array[] = [];
     for await (const slice of ordered.keys(allBlocks)) keys.push(...slice);
     return encodeHeld(keys);
-  } finally {
-    await ordered.close();
-  }
+  });
 }
 
 function remove({ path }: IncomingDirectory): Promise<void> {

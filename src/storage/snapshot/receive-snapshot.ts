@@ -11,7 +11,7 @@ import { StoreError } from "../../base/etcd/errors.js";
 import type { AppliedPosition, RevisionStore } from "../../core/ports/revision-store.js";
 import type { MemoryShares } from "../../memory/port.js";
 import { makeSubdirectory } from "../directory.js";
-import { openLevelStore } from "../leveldb/level/level-store.js";
+import { withLevelStore } from "../leveldb/level/level-store.js";
 import { verifyContent } from "../leveldb/load-content.js";
 import type { StoreMark } from "../leveldb/mark.js";
 import { LevelRevisionStore } from "../leveldb/revision-store.js";
@@ -55,7 +55,9 @@ export function receiveSnapshot(
   const write = async (path: string): Promise<AppliedPosition> => {
     const reader = new SnapshotReader(chunks);
     try {
-      const mark = await writeDatabase(path, reader, shares);
+      const mark = await withLevelStore(path, { create: true, isReceived: true, shares }, (ordered) =>
+        writeSnapshot(ordered, reader, shares),
+      );
       const { content } = await markOnDisk(path, shares);
       if (!content.equals(mark.content))
         throw refusedSnapshot("the database on disk differs from the snapshot");
@@ -80,12 +82,9 @@ export function receiveStore(
   const { shares } = deps.memory;
   return receive(directory, async (path) => {
     const file = join(path, "received");
-    const ordered = await openLevelStore(path, { create: true, isReceived: true, shares });
-    try {
-      await fill(await LevelRevisionStore.open({ blockCacheBytesMax: 0 }, { ...deps, ordered }), file);
-    } finally {
-      await ordered.close();
-    }
+    await withLevelStore(path, { create: true, isReceived: true, shares }, async (ordered) =>
+      fill(await LevelRevisionStore.open({ blockCacheBytesMax: 0 }, { ...deps, ordered }), file),
+    );
     await rm(file, { force: true });
     return (await markOnDisk(path, shares)).applied;
   });
@@ -141,21 +140,7 @@ export function snapshotIn(
   };
 }
 
-async function writeDatabase(path: string, reader: SnapshotReader, shares: MemoryShares): Promise<StoreMark> {
-  const ordered = await openLevelStore(path, { create: true, isReceived: true, shares });
-  try {
-    return await writeSnapshot(ordered, reader, shares);
-  } finally {
-    await ordered.close();
-  }
-}
-
 /** Opens the database as a start would: LevelDB must be able to read it, and its content must match the mark. */
-async function markOnDisk(path: string, shares: MemoryShares): Promise<StoreMark> {
-  const ordered = await openLevelStore(path, { create: false, shares });
-  try {
-    return await verifyContent(ordered);
-  } finally {
-    await ordered.close();
-  }
+function markOnDisk(path: string, shares: MemoryShares): Promise<StoreMark> {
+  return withLevelStore(path, { create: false, shares }, verifyContent);
 }

@@ -6,7 +6,14 @@ import { DamageError, RefusalError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
 import type { DurableLog, RecoveredLog } from "../../core/ports/durable-log.js";
 import { emptyConfState, type HardState } from "../../core/raft/types.js";
-import { directoryMode, makeDirectory, renameDurably, syncDirectory } from "../directory.js";
+import {
+  directoryMode,
+  ignoreMissing,
+  makeDirectory,
+  removedOnFailure,
+  renameDurably,
+  syncDirectory,
+} from "../directory.js";
 import { unusableLog } from "./damage.js";
 import { LogWriter } from "./log-writer.js";
 import { type LogEnd, LogReplay } from "./replay.js";
@@ -37,12 +44,7 @@ export interface OpenedWal {
 
 /** True if `directory` holds a log. A creation that was cut short by a crash leaves none. */
 export async function walExists(directory: string): Promise<boolean> {
-  try {
-    return sortedSegments(await readdir(directory)).length > 0;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return false;
-    throw error;
-  }
+  return sortedSegments((await readdir(directory).catch(ignoreMissing)) ?? []).length > 0;
 }
 
 /**
@@ -58,13 +60,8 @@ export async function createWal(
   const path = resolve(directory);
   const building = `${path}.tmp`;
   makeDirectory(dirname(path));
-  try {
-    return await buildWal(path, building, options, deps);
-  } catch (error) {
-    // On a full disk, the space of the first segment would be missing at the next attempt.
-    await rm(building, { recursive: true, force: true });
-    throw error;
-  }
+  // On a full disk, the space of the first segment would be missing at the next attempt.
+  return removedOnFailure(building, () => buildWal(path, building, options, deps));
 }
 
 const unmovableReasons: Readonly<Record<string, string>> = {

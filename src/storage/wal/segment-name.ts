@@ -25,11 +25,7 @@ export function parseSegmentName(name: string): SegmentRef | undefined {
 
 /** The segments among `names`, oldest first. */
 export function sortedSegments(names: readonly string[]): SegmentRef[] {
-  const refs: SegmentRef[] = [];
-  for (const name of names) {
-    const ref = parseSegmentName(name);
-    if (ref !== undefined) refs.push(ref);
-  }
+  const refs = names.flatMap((name) => parseSegmentName(name) ?? []);
   return refs.sort((a, b) => a.sequence - b.sequence || a.firstIndex - b.firstIndex);
 }
 

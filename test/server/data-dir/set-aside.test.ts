@@ -32,7 +32,7 @@ const discard = (id: string, checkUnused = async () => {}) =>
 async function create(dataId: string): Promise<void> {
   const memberDir = join(config.dataDir, "member");
   for (const directory of [memberDir, config.walDir]) await mkdir(directory);
-  writeLineage({ memberDir }, { dataId, backupId: "", inLog: true, known: own.dataIds });
+  writeLineage(memberDir, { dataId, backupId: "", inLog: true, known: own.dataIds });
 }
 
 async function repair(dataId: string, disposal: Disposal): Promise<void> {

@@ -1,7 +1,8 @@
 /** Metrics of this process, refreshed at each scrape. Some come from /proc, and stay 0 where that does not exist. */
 
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import type { MetricRegistry } from "../../../base/etcd/metrics.js";
+import { readOptionalFile } from "../../../base/optional-file.js";
 import { residentBytes } from "../../../base/resident-bytes.js";
 import { WallTime } from "../../../base/wall-time.js";
 import { openFileLimit } from "../../../http2/server/open-connections.js";
@@ -33,13 +34,6 @@ function openFileCount(): number {
 }
 
 function virtualMemoryBytes(): number {
-  return 1_024 * Number(/^VmSize:\s+(\d+) kB/m.exec(readProcFile("/proc/self/status"))?.[1] ?? 0);
-}
-
-function readProcFile(path: string): string {
-  try {
-    return readFileSync(path, "latin1");
-  } catch {
-    return "";
-  }
+  const status = readOptionalFile("/proc/self/status") ?? "";
+  return 1_024 * Number(/^VmSize:\s+(\d+) kB/m.exec(status)?.[1] ?? 0);
 }

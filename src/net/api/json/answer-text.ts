@@ -8,6 +8,7 @@
 import { type DescEnum, type DescField, type DescMessage, ScalarType } from "@bufbuild/protobuf";
 import type { Wait } from "../../../base/async/steps.js";
 import { base64Text, bytesToLatin1 } from "../../../base/bytes.js";
+import { oncePerObject } from "../../../base/collections/once-per-object.js";
 import { limits } from "../../../base/limits.js";
 import type { LongMessage } from "../../../base/protobuf/long-message.js";
 import { wireBytes } from "../../../base/protobuf/protowire.js";
@@ -174,16 +175,9 @@ export class AnswerText implements LongText {
   }
 }
 
-const fieldsOfTypes = new WeakMap<DescMessage, ReadonlyMap<number, Field>>();
-
-function fieldsOf(type: DescMessage): ReadonlyMap<number, Field> {
-  let fields = fieldsOfTypes.get(type);
-  if (fields === undefined) {
-    fields = new Map(type.fields.map((field) => [field.number, compiled(field)]));
-    fieldsOfTypes.set(type, fields);
-  }
-  return fields;
-}
+const fieldsOf = oncePerObject(
+  ({ fields }: DescMessage) => new Map(fields.map((field) => [field.number, compiled(field)])),
+);
 
 function compiled(field: DescField): Field {
   return {

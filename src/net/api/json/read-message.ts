@@ -13,6 +13,7 @@ import {
 } from "@bufbuild/protobuf";
 import type { Steps } from "../../../base/async/steps.js";
 import { concatBytes, partsBytes, utf8Bytes, withoutBlock } from "../../../base/bytes.js";
+import { oncePerObject } from "../../../base/collections/once-per-object.js";
 import { limits } from "../../../base/limits.js";
 import {
   ProtoWriter,
@@ -183,24 +184,10 @@ function addField(
   for (const part of parts) message.push(part);
 }
 
-const fieldsOfTypes = new WeakMap<DescMessage, ReadonlyMap<string, DescField>>();
-
-function fieldsByName(type: DescMessage): ReadonlyMap<string, DescField> {
-  let fields = fieldsOfTypes.get(type);
-  if (fields === undefined) {
-    fields = new Map(
-      type.fields.flatMap(
-        (field) =>
-          [
-            [field.name, field],
-            [field.jsonName, field],
-          ] as const,
-      ),
-    );
-    fieldsOfTypes.set(type, fields);
-  }
-  return fields;
-}
+const fieldsByName = oncePerObject(
+  ({ fields }: DescMessage): ReadonlyMap<string, DescField> =>
+    new Map(fields.flatMap((field) => [field.name, field.jsonName].map((name) => [name, field] as const))),
+);
 
 /** Returns undefined if the value is not allowed. */
 function scalar(type: Exclude<ScalarType, ScalarType.BYTES>, text: string, isString: boolean): Value {

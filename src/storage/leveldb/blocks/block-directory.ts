@@ -7,7 +7,7 @@ import { promisify } from "node:util";
 import { allocateBytes, emptyBytes } from "../../../base/bytes.js";
 import { storeError } from "../../../base/etcd/errors.js";
 import { processLoop } from "../../../loop/process-loop.js";
-import { makeSubdirectory, syncDirectory } from "../../directory.js";
+import { ignoreMissing, makeSubdirectory, syncDirectory } from "../../directory.js";
 import { writeParts } from "../../write-parts.js";
 import { type ReleaseReserve, writeWithReserve } from "../../write-with-reserve.js";
 import { FileReads } from "../reads/file-reads.js";
@@ -52,10 +52,7 @@ export class BlockDirectory implements BlockDisk {
   ) {}
 
   async list(): Promise<readonly BlockFileSize[]> {
-    const names = await readdir(this.directory).catch((error: NodeJS.ErrnoException) => {
-      if (error.code === "ENOENT") return [];
-      throw error;
-    });
+    const names = (await readdir(this.directory).catch(ignoreMissing)) ?? [];
     const numbers = names.flatMap((name) => namePattern.exec(name)?.[1] ?? []).map(Number);
     const files: BlockFileSize[] = [];
     for (const file of numbers.sort((a, b) => a - b)) {
@@ -90,7 +87,7 @@ export class BlockDirectory implements BlockDisk {
   /** StoreError Stopped after `close`. */
   async read(file: number, offset: number, target: Uint8Array): Promise<Uint8Array> {
     this.checkOpen();
-    const found = this.useOpen(file) ?? (await this.use(file).catch(undefinedIfMissing));
+    const found = this.useOpen(file) ?? (await this.use(file).catch(ignoreMissing));
     if (found === undefined) return emptyBytes;
     let done = 0;
     try {
@@ -196,7 +193,7 @@ export class BlockDirectory implements BlockDisk {
     try {
       return this.open.get(file) ?? this.keep(file, openSync(this.path(file), constants.O_RDWR));
     } catch (error) {
-      return undefinedIfMissing(error);
+      return ignoreMissing(error as NodeJS.ErrnoException);
     }
   }
 
@@ -233,8 +230,4 @@ export class BlockDirectory implements BlockDisk {
 
 function endUse(file: OpenFile): void {
   if (--file.uses === 0) file.unused?.();
-}
-
-function undefinedIfMissing(error: unknown): undefined {
-  if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
 }

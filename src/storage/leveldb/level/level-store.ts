@@ -81,6 +81,16 @@ export async function openLevelStore(directory: string, options: LevelOptions): 
   return new LevelStore(directory, level, options.shares.storeWriteBufferBytes, { blockDisk, headroom });
 }
 
+/** Opens the database for one piece of work, and closes it afterwards. */
+export async function withLevelStore<Result>(
+  directory: string,
+  options: LevelOptions,
+  use: (ordered: OrderedStore) => Promise<Result>,
+): Promise<Result> {
+  const ordered = await openLevelStore(directory, options);
+  return use(ordered).finally(() => ordered.close());
+}
+
 /** Turns LevelDB's log into a table, and waits for the merges that follow: a compaction of no keys queues after the one that runs. */
 async function finishMerges(level: Database): Promise<void> {
   for (let before: string | undefined; before !== level.getProperty("leveldb.sstables"); ) {
