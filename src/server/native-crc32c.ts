@@ -30,7 +30,7 @@ export function loadNativeCrc32c(): NativeCrc32c {
   }
 }
 
-/** For commands that read a whole store. Unlike a member, they do not report a missing binary. */
+/** Loads the native checksum for commands that read a whole store. Unlike a member, they do not report a missing binary. */
 export function tryNativeCrc32c(): void {
   try {
     offerNativeCrc32c(loadNativeCrc32c);
