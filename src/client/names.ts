@@ -10,10 +10,7 @@ import type {
   LeaseStatus,
   Member,
   MemberAddResponse,
-  MessageFns,
 } from "../gen/etcdserver.js";
-
-type Decoder<Response> = Pick<MessageFns<Response>, "decode">;
 
 export interface LeaseNames {
   /** Same as `ID`. */
@@ -44,14 +41,6 @@ export type NamedMembers<Response> = Omit<Response, "members"> & { members: (Mem
 export type NamedAddition = Omit<NamedMembers<MemberAddResponse>, "member"> & {
   member: (Member & MemberNames) | undefined;
 };
-
-/** Decodes a response and adds the second names. */
-export function decoderWithNames<Response, Named>(
-  { decode }: Decoder<Response>,
-  addNames: (response: Response) => Named,
-): Decoder<Named> {
-  return { decode: (input, length) => addNames(decode(input, length)) };
-}
 
 export function namedLease<Lease extends { readonly ID: bigint; readonly TTL: bigint }>(
   lease: Lease,

@@ -2,8 +2,12 @@
  * A connection without a network. The test sees the requests, and decides about responses and broken streams.
  */
 import { QuorateClient } from "../../src/client/client.js";
-import type { Connection, DuplexHandlers, DuplexStream } from "../../src/client/connection/connection.js";
-import type { ClientMethod } from "../../src/client/connection/method.js";
+import type {
+  ClientMethod,
+  Connection,
+  DuplexHandlers,
+  DuplexStream,
+} from "../../src/client/connection/connection.js";
 import { GrpcCode, isTokenProblem, QuorateClientError } from "../../src/client/errors.js";
 import type { Watches } from "../../src/client/watch/watch.js";
 

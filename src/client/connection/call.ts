@@ -17,8 +17,7 @@ import { withJson } from "../json.js";
 import type { CallOptions } from "../options.js";
 import { toClientError } from "./call-error.js";
 import type { CallTarget, SentCall } from "./call-target.js";
-import type { DuplexHandlers, DuplexStream } from "./connection.js";
-import type { ClientMethod } from "./method.js";
+import type { ClientMethod, DuplexHandlers, DuplexStream } from "./connection.js";
 
 /** Returns the time at which a call ends. Errors: `QuorateClientError` InvalidArgument for NaN. */
 export function deadlineAfter(timeoutMs: number): number {

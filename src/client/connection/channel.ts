@@ -3,7 +3,7 @@
 import { onAbort } from "../../base/async/on-abort.js";
 import { setInterval, setTimeout } from "../../base/timers.js";
 import type { GrpcChannelSettings } from "../../http2/client/client.js";
-import { ClosedError, GrpcCode, QuorateClientError, TlsError, type TlsProblem } from "../errors.js";
+import { ClosedError, GrpcCode, TlsError, type TlsProblem, unsentError } from "../errors.js";
 import { clientLimits } from "../limits.js";
 import type { ConnectOptions } from "../options.js";
 import { parseEndpoint } from "./endpoint.js";
@@ -30,14 +30,8 @@ export class ChannelSet {
   private readonly closing = new AbortController();
 
   constructor(options: ConnectOptions, dial: Dial) {
-    if (options.endpoints.length === 0) {
-      throw new QuorateClientError(
-        GrpcCode.InvalidArgument,
-        "etcdclient: no available endpoints",
-        false,
-        undefined,
-      );
-    }
+    if (options.endpoints.length === 0)
+      throw unsentError(GrpcCode.InvalidArgument, "etcdclient: no available endpoints");
     const settings = channelSettings(options);
     let tls: TlsSettings | undefined;
     this.channels = options.endpoints.map(parseEndpoint).map((endpoint) => {
@@ -80,7 +74,7 @@ export class ChannelSet {
     const channel = this.channels.find((candidate) => candidate.endpoint.name === name.trim());
     if (channel !== undefined) return channel;
     const text = `endpoint ${JSON.stringify(name)} is not one of this client's`;
-    throw new QuorateClientError(GrpcCode.InvalidArgument, text, false, undefined);
+    throw unsentError(GrpcCode.InvalidArgument, text);
   }
 
   /**

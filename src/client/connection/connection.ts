@@ -1,7 +1,23 @@
 /** What the services of a client need of its connection. `GrpcConnection` is the real one. */
+
+import type { MethodPath } from "../../gen/descriptors.js";
 import type { AuthProblem, QuorateClientError } from "../errors.js";
 import type { EndpointCallOptions } from "../options.js";
-import type { ClientMethod } from "./method.js";
+
+export interface ClientMethod<Request, Response> {
+  readonly path: MethodPath;
+  /**
+   * True if the client may send the request twice. False for writes: they are never sent again once they may
+   * have arrived.
+   */
+  readonly repeatable: boolean;
+  /** True if the answer can depend on other clients, as that to a lock. Then a late answer says nothing about the member. */
+  readonly waits?: boolean;
+  /** True if the call never logs in, and has a token only if the client has one. A login may wait at the member that is in doubt. */
+  readonly isProbe?: boolean;
+  encode(request: Request): Uint8Array;
+  decode(bytes: Uint8Array): Response;
+}
 
 /** The interface on which the service classes (`Kv`, `Leases`, …) are built. */
 export interface Connection {

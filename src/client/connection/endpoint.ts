@@ -3,7 +3,7 @@ import { isIPv4, isIPv6 } from "node:net";
 import { parseHost } from "../../base/go/url.js";
 import { GoValueError } from "../../base/go/values.js";
 import type { SocketAddress } from "../../http2/server/server-contract.js";
-import { GrpcCode, QuorateClientError } from "../errors.js";
+import { GrpcCode, type QuorateClientError, unsentError } from "../errors.js";
 
 export interface ParsedEndpoint {
   /** The endpoint as the caller wrote it. Errors show this name. */
@@ -65,5 +65,5 @@ function hostOf(text: string, name: string): string {
 
 function invalidEndpoint(name: string, problem: string): QuorateClientError {
   const text = `endpoint ${JSON.stringify(name)} ${problem}`;
-  return new QuorateClientError(GrpcCode.InvalidArgument, text, false, undefined);
+  return unsentError(GrpcCode.InvalidArgument, text);
 }

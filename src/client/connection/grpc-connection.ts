@@ -8,7 +8,7 @@
 
 import { onAbort } from "../../base/async/on-abort.js";
 import { noDataText } from "../../base/etcd/refusal-texts.js";
-import { AuthenticateRequest, AuthenticateResponse } from "../../gen/etcdserver.js";
+import { AuthDefinition } from "../../gen/etcdserver.js";
 import {
   AuthError,
   type AuthProblem,
@@ -32,20 +32,15 @@ import { awaitWithin, deadlineAfter, openDuplex, openStream, sendUnary } from ".
 import { toQuorateError } from "./call-error.js";
 import type { CallTarget } from "./call-target.js";
 import { ChannelSet } from "./channel.js";
-import type { Connection, DuplexHandlers, DuplexStream } from "./connection.js";
+import type { ClientMethod, Connection, DuplexHandlers, DuplexStream } from "./connection.js";
 import type { Dial, EndpointChannel } from "./endpoint-channel.js";
 import { HomeKeeper } from "./home-endpoint.js";
-import { type ClientMethod, clientMethod } from "./method.js";
+import { clientMethod } from "./method.js";
 import { SilenceMonitor } from "./silence-monitor.js";
 import { noToken, TokenSource } from "./token.js";
 import { whileServing } from "./waiting-call.js";
 
-const authenticateMethod = clientMethod(
-  "/etcdserverpb.Auth/Authenticate",
-  "read",
-  AuthenticateRequest,
-  AuthenticateResponse,
-);
+const authenticateMethod = clientMethod(AuthDefinition, "authenticate", "read");
 
 export class GrpcConnection implements Connection {
   private readonly channels: ChannelSet;

@@ -2,7 +2,7 @@
 import { zeroByte } from "../../base/bytes.js";
 import { newMessage } from "../../base/protobuf/new-message.js";
 import { setTimeout, type Timer } from "../../base/timers.js";
-import { RangeRequest, RangeResponse } from "../../gen/etcdserver.js";
+import { KVDefinition, RangeRequest } from "../../gen/etcdserver.js";
 import { AuthError, GrpcCode, isClientError } from "../errors.js";
 import { clientLimits } from "../limits.js";
 import type { ChannelSet } from "./channel.js";
@@ -11,7 +11,7 @@ import { clientMethod } from "./method.js";
 
 /** Declared as a write so that the connection does not retry it elsewhere and hide the failure. */
 const probeMethod = {
-  ...clientMethod("/etcdserverpb.KV/Range", "write", RangeRequest, RangeResponse),
+  ...clientMethod(KVDefinition, "range", "write"),
   isProbe: true,
 };
 

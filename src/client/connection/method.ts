@@ -1,22 +1,14 @@
-/** Description of one RPC method for the connection. */
+/** Describes the generated RPC methods for the connection. No public type refers to this file, so the types of http2 stay unpublished. */
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import type { MethodPath } from "../../gen/descriptors.js";
-import type { MessageFns } from "../../gen/etcdserver.js";
-
-export interface ClientMethod<Request, Response> {
-  readonly path: MethodPath;
-  /**
-   * True if the client may send the request twice. False for writes: they are never sent again once they may
-   * have arrived.
-   */
-  readonly repeatable: boolean;
-  /** True if the answer can depend on other clients, as that to a lock. Then a late answer says nothing about the member. */
-  readonly waits?: boolean;
-  /** True if the call never logs in, and has a token only if the client has one. A login may wait at the member that is in doubt. */
-  readonly isProbe?: boolean;
-  encode(request: Request): Uint8Array;
-  decode(bytes: Uint8Array): Response;
-}
+import {
+  type CallName,
+  type GeneratedService,
+  pathOf,
+  type RequestOf,
+  type ResponseOf,
+} from "../../http2/grpc/generated-codec.js";
+import type { ClientMethod } from "./connection.js";
 
 /** Refuses a lone surrogate, as Go's protobuf refuses invalid UTF-8. Sent as U+FFFD, two passwords or names would become one. */
 class StrictWriter extends BinaryWriter {
@@ -26,17 +18,22 @@ class StrictWriter extends BinaryWriter {
   }
 }
 
-/** Describes a method that uses the generated codecs. "read" makes it repeatable. */
-export function clientMethod<Request, Response>(
-  path: MethodPath,
+/** Describes a method of a generated service. "read" makes it repeatable. `addNames` gives responses their second names (names.ts). */
+export function clientMethod<
+  Service extends GeneratedService,
+  Name extends CallName<Service>,
+  Response = ResponseOf<Service, Name>,
+>(
+  service: Service,
+  name: Name,
   kind: "read" | "write",
-  request: MessageFns<Request>,
-  response: Pick<MessageFns<Response>, "decode">,
-): ClientMethod<Request, Response> {
+  addNames = (response: ResponseOf<Service, Name>) => response as Response,
+): ClientMethod<RequestOf<Service, Name>, Response> {
+  const { requestType, responseType } = service.methods[name]!;
   return {
-    path,
+    path: pathOf(service, name) as MethodPath,
     repeatable: kind === "read",
-    encode: (message) => request.encode(message, new StrictWriter()).finish(),
-    decode: (bytes) => response.decode(bytes),
+    encode: (message) => requestType.encode(message, new StrictWriter()).finish(),
+    decode: (bytes) => addNames(responseType.decode(bytes) as ResponseOf<Service, Name>),
   };
 }

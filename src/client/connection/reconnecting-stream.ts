@@ -12,8 +12,7 @@ import {
   TlsError,
 } from "../errors.js";
 import { clientLimits } from "../limits.js";
-import type { Connection, DuplexStream } from "./connection.js";
-import type { ClientMethod } from "./method.js";
+import type { ClientMethod, Connection, DuplexStream } from "./connection.js";
 
 export interface ReconnectingStreamUser<Request, Response> {
   /** A new stream is open. Requests sent on earlier streams are no longer valid. */

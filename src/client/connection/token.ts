@@ -28,10 +28,7 @@ export class TokenSource {
   /** Returns the token to send, or undefined for none. Calls that arrive during a fetch share that fetch. */
   get(): Promise<string | undefined> {
     if (this.auth === undefined) return noToken;
-    if (this.pending === undefined) {
-      const fetched = "token" in this.auth ? Promise.resolve(this.auth.token) : this.fetch(this.auth);
-      this.pending = fetched;
-    }
+    this.pending ??= "token" in this.auth ? Promise.resolve(this.auth.token) : this.fetch(this.auth);
     return this.pending;
   }
 

@@ -4,8 +4,7 @@
  */
 import { onAbort } from "../../base/async/on-abort.js";
 import type { KeyPrefix } from "../../base/key-prefix.js";
-import type { Connection, DuplexHandlers, DuplexStream } from "../connection/connection.js";
-import type { ClientMethod } from "../connection/method.js";
+import type { ClientMethod, Connection, DuplexHandlers, DuplexStream } from "../connection/connection.js";
 import { ClosedError, type QuorateClientError } from "../errors.js";
 import type { EndpointCallOptions } from "../options.js";
 import { translations } from "./translations.js";

@@ -1,95 +1,47 @@
 /** The Auth service: users, roles and their permissions. */
 
 import { Permission_Type } from "../../gen/auth.js";
-import type { MethodPath } from "../../gen/descriptors.js";
 import {
-  AuthDisableRequest,
-  AuthDisableResponse,
-  AuthEnableRequest,
-  AuthEnableResponse,
-  AuthRoleAddRequest,
-  AuthRoleAddResponse,
-  AuthRoleDeleteRequest,
-  AuthRoleDeleteResponse,
-  AuthRoleGetRequest,
-  AuthRoleGetResponse,
-  AuthRoleGrantPermissionRequest,
-  AuthRoleGrantPermissionResponse,
-  AuthRoleListRequest,
-  AuthRoleListResponse,
-  AuthRoleRevokePermissionRequest,
-  AuthRoleRevokePermissionResponse,
-  AuthStatusRequest,
-  AuthStatusResponse,
-  AuthUserAddRequest,
-  AuthUserAddResponse,
-  AuthUserChangePasswordRequest,
-  AuthUserChangePasswordResponse,
-  AuthUserDeleteRequest,
-  AuthUserDeleteResponse,
-  AuthUserGetRequest,
-  AuthUserGetResponse,
-  AuthUserGrantRoleRequest,
-  AuthUserGrantRoleResponse,
-  AuthUserListRequest,
-  AuthUserListResponse,
-  AuthUserRevokeRoleRequest,
-  AuthUserRevokeRoleResponse,
-  type MessageFns,
+  AuthDefinition,
+  type AuthDisableResponse,
+  type AuthEnableResponse,
+  type AuthRoleAddResponse,
+  type AuthRoleDeleteResponse,
+  type AuthRoleGetResponse,
+  type AuthRoleGrantPermissionResponse,
+  type AuthRoleListResponse,
+  type AuthRoleRevokePermissionResponse,
+  type AuthStatusResponse,
+  type AuthUserAddResponse,
+  type AuthUserChangePasswordResponse,
+  type AuthUserDeleteResponse,
+  type AuthUserGetResponse,
+  type AuthUserGrantRoleResponse,
+  type AuthUserListResponse,
+  type AuthUserRevokeRoleResponse,
 } from "../../gen/etcdserver.js";
 import { type BytesLike, type RangeOptions, toKeyRange } from "../bytes.js";
 import type { Connection } from "../connection/connection.js";
 import { clientMethod } from "../connection/method.js";
 import type { CallOptions } from "../options.js";
 
-type AuthCall<Path = MethodPath> = Path extends `/etcdserverpb.Auth/${infer Name}` ? Name : never;
-
-function authMethod<Request, Response>(
-  name: AuthCall,
-  kind: "read" | "write",
-  request: MessageFns<Request>,
-  response: MessageFns<Response>,
-) {
-  return clientMethod(`/etcdserverpb.Auth/${name}`, kind, request, response);
-}
-
 const methods = {
-  enable: authMethod("AuthEnable", "write", AuthEnableRequest, AuthEnableResponse),
-  disable: authMethod("AuthDisable", "write", AuthDisableRequest, AuthDisableResponse),
-  status: authMethod("AuthStatus", "read", AuthStatusRequest, AuthStatusResponse),
-  userAdd: authMethod("UserAdd", "write", AuthUserAddRequest, AuthUserAddResponse),
-  userGet: authMethod("UserGet", "read", AuthUserGetRequest, AuthUserGetResponse),
-  userList: authMethod("UserList", "read", AuthUserListRequest, AuthUserListResponse),
-  userDelete: authMethod("UserDelete", "write", AuthUserDeleteRequest, AuthUserDeleteResponse),
-  userChangePassword: authMethod(
-    "UserChangePassword",
-    "write",
-    AuthUserChangePasswordRequest,
-    AuthUserChangePasswordResponse,
-  ),
-  userGrantRole: authMethod("UserGrantRole", "write", AuthUserGrantRoleRequest, AuthUserGrantRoleResponse),
-  userRevokeRole: authMethod(
-    "UserRevokeRole",
-    "write",
-    AuthUserRevokeRoleRequest,
-    AuthUserRevokeRoleResponse,
-  ),
-  roleAdd: authMethod("RoleAdd", "write", AuthRoleAddRequest, AuthRoleAddResponse),
-  roleGet: authMethod("RoleGet", "read", AuthRoleGetRequest, AuthRoleGetResponse),
-  roleList: authMethod("RoleList", "read", AuthRoleListRequest, AuthRoleListResponse),
-  roleDelete: authMethod("RoleDelete", "write", AuthRoleDeleteRequest, AuthRoleDeleteResponse),
-  roleGrantPermission: authMethod(
-    "RoleGrantPermission",
-    "write",
-    AuthRoleGrantPermissionRequest,
-    AuthRoleGrantPermissionResponse,
-  ),
-  roleRevokePermission: authMethod(
-    "RoleRevokePermission",
-    "write",
-    AuthRoleRevokePermissionRequest,
-    AuthRoleRevokePermissionResponse,
-  ),
+  enable: clientMethod(AuthDefinition, "authEnable", "write"),
+  disable: clientMethod(AuthDefinition, "authDisable", "write"),
+  status: clientMethod(AuthDefinition, "authStatus", "read"),
+  userAdd: clientMethod(AuthDefinition, "userAdd", "write"),
+  userGet: clientMethod(AuthDefinition, "userGet", "read"),
+  userList: clientMethod(AuthDefinition, "userList", "read"),
+  userDelete: clientMethod(AuthDefinition, "userDelete", "write"),
+  userChangePassword: clientMethod(AuthDefinition, "userChangePassword", "write"),
+  userGrantRole: clientMethod(AuthDefinition, "userGrantRole", "write"),
+  userRevokeRole: clientMethod(AuthDefinition, "userRevokeRole", "write"),
+  roleAdd: clientMethod(AuthDefinition, "roleAdd", "write"),
+  roleGet: clientMethod(AuthDefinition, "roleGet", "read"),
+  roleList: clientMethod(AuthDefinition, "roleList", "read"),
+  roleDelete: clientMethod(AuthDefinition, "roleDelete", "write"),
+  roleGrantPermission: clientMethod(AuthDefinition, "roleGrantPermission", "write"),
+  roleRevokePermission: clientMethod(AuthDefinition, "roleRevokePermission", "write"),
 };
 
 /** How a new user identifies itself. */

@@ -1,59 +1,29 @@
 /** The Cluster service: lists and changes the members of the cluster. */
 import {
-  MemberAddRequest,
-  MemberAddResponse,
-  MemberListRequest,
-  MemberListResponse,
-  MemberPromoteRequest,
-  MemberPromoteResponse,
-  MemberRemoveRequest,
-  MemberRemoveResponse,
-  MemberUpdateRequest,
-  MemberUpdateResponse,
+  ClusterDefinition,
+  type MemberListResponse,
+  type MemberPromoteResponse,
+  type MemberRemoveResponse,
+  type MemberUpdateResponse,
 } from "../../gen/etcdserver.js";
-import { MemberForceRequest, MemberScaleRequest } from "../../gen/quorate.js";
+import { ClusterDefinition as OwnClusterDefinition } from "../../gen/quorate.js";
 import type { Connection } from "../connection/connection.js";
 import { clientMethod } from "../connection/method.js";
-import {
-  decoderWithNames,
-  type NamedAddition,
-  type NamedMembers,
-  namedAddition,
-  namedMembers,
-} from "../names.js";
+import { type NamedAddition, type NamedMembers, namedAddition, namedMembers } from "../names.js";
 import type { CallOptions } from "../options.js";
 
-const service = "/etcdserverpb.Cluster";
-const addition = decoderWithNames(MemberAddResponse, namedAddition);
-const list = decoderWithNames(MemberListResponse, namedMembers);
-const listMethod = clientMethod(`${service}/MemberList`, "read", MemberListRequest, list);
-const addMethod = clientMethod(`${service}/MemberAdd`, "write", MemberAddRequest, addition);
-const removeMethod = clientMethod(
-  `${service}/MemberRemove`,
-  "write",
-  MemberRemoveRequest,
-  decoderWithNames(MemberRemoveResponse, namedMembers),
-);
-const updateMethod = clientMethod(
-  `${service}/MemberUpdate`,
-  "write",
-  MemberUpdateRequest,
-  decoderWithNames(MemberUpdateResponse, namedMembers),
-);
-const promoteMethod = clientMethod(
-  `${service}/MemberPromote`,
-  "write",
-  MemberPromoteRequest,
-  decoderWithNames(MemberPromoteResponse, namedMembers),
-);
+const listMethod = clientMethod(ClusterDefinition, "memberList", "read", namedMembers);
+const addMethod = clientMethod(ClusterDefinition, "memberAdd", "write", namedAddition);
+const removeMethod = clientMethod(ClusterDefinition, "memberRemove", "write", namedMembers);
+const updateMethod = clientMethod(ClusterDefinition, "memberUpdate", "write", namedMembers);
+const promoteMethod = clientMethod(ClusterDefinition, "memberPromote", "write", namedMembers);
 
-/** The service with the methods that etcd lacks. */
-const ownService = "/quorate.v1.Cluster";
-const addPlannedMethod = clientMethod(`${ownService}/MemberAddPlanned`, "write", MemberAddRequest, addition);
-const replaceMethod = clientMethod(`${ownService}/MemberReplace`, "write", MemberUpdateRequest, addition);
-const repairMethod = clientMethod(`${ownService}/MemberRepair`, "write", MemberRemoveRequest, addition);
-const scaleMethod = clientMethod(`${ownService}/MemberScale`, "write", MemberScaleRequest, list);
-const forceMethod = clientMethod(`${ownService}/MemberForce`, "write", MemberForceRequest, list);
+// The methods that etcd lacks.
+const addPlannedMethod = clientMethod(OwnClusterDefinition, "memberAddPlanned", "write", namedAddition);
+const replaceMethod = clientMethod(OwnClusterDefinition, "memberReplace", "write", namedAddition);
+const repairMethod = clientMethod(OwnClusterDefinition, "memberRepair", "write", namedAddition);
+const scaleMethod = clientMethod(OwnClusterDefinition, "memberScale", "write", namedMembers);
+const forceMethod = clientMethod(OwnClusterDefinition, "memberForce", "write", namedMembers);
 
 /** Lists and changes the members. Available as `client.cluster`. */
 export class Cluster {

@@ -1,22 +1,16 @@
 /** The KV service: reads, writes, transactions and compaction. */
 import { limits } from "../../base/limits.js";
 import {
-  CompactionRequest,
-  CompactionResponse,
-  DeleteRangeRequest,
-  DeleteRangeResponse,
-  PutRequest,
-  PutResponse,
-  RangeRequest,
-  RangeResponse,
-  RangeStreamResponse,
+  type CompactionResponse,
+  type DeleteRangeResponse,
+  KVDefinition,
+  type RangeResponse,
   TxnRequest,
-  TxnResponse,
 } from "../../gen/etcdserver.js";
 import { type BytesLike, type IntegerLike, toKeyRange } from "../bytes.js";
 import type { Connection } from "../connection/connection.js";
-import { type ClientMethod, clientMethod } from "../connection/method.js";
-import { GrpcCode, QuorateClientError } from "../errors.js";
+import { clientMethod } from "../connection/method.js";
+import { GrpcCode, unsentError } from "../errors.js";
 import type { CallOptions } from "../options.js";
 import { checkOptions } from "../unknown-options.js";
 import type { Leases } from "./lease.js";
@@ -34,18 +28,12 @@ import { type Paging, pagesOf } from "./pages.js";
 import { type PutResult, putWithTtl } from "./put-ttl.js";
 import { TxnBuilder } from "./txn.js";
 
-const service = "/etcdserverpb.KV";
-const rangeMethod = clientMethod(`${service}/Range`, "read", RangeRequest, RangeResponse);
-const streamMethod = clientMethod(`${service}/RangeStream`, "read", RangeRequest, RangeStreamResponse);
-const putMethod = clientMethod(`${service}/Put`, "write", PutRequest, PutResponse);
-const deleteMethod = clientMethod(`${service}/DeleteRange`, "write", DeleteRangeRequest, DeleteRangeResponse);
-const compactMethod = clientMethod(`${service}/Compact`, "write", CompactionRequest, CompactionResponse);
-const txnMethod: ClientMethod<TxnRequest, TxnResponse> = {
-  path: `${service}/Txn`,
-  repeatable: false,
-  encode: encodeTxnRequest,
-  decode: (bytes) => TxnResponse.decode(bytes),
-};
+const rangeMethod = clientMethod(KVDefinition, "range", "read");
+const streamMethod = clientMethod(KVDefinition, "rangeStream", "read");
+const putMethod = clientMethod(KVDefinition, "put", "write");
+const deleteMethod = clientMethod(KVDefinition, "deleteRange", "write");
+const compactMethod = clientMethod(KVDefinition, "compact", "write");
+const txnMethod = { ...clientMethod(KVDefinition, "txn", "write"), encode: encodeTxnRequest };
 
 export interface CompactOptions extends CallOptions {
   /**
@@ -153,7 +141,7 @@ export function encodeTxnRequest(request: TxnRequest): Uint8Array {
 function checkDepth(request: TxnRequest, depth: number): void {
   if (depth > limits.txnDepthMax) {
     const text = `transactions nest deeper than ${limits.txnDepthMax}`;
-    throw new QuorateClientError(GrpcCode.InvalidArgument, text, false, undefined);
+    throw unsentError(GrpcCode.InvalidArgument, text);
   }
   for (const { request: inner } of [...request.success, ...request.failure]) {
     if (inner?.$case === "requestTxn") checkDepth(inner.value, depth + 1);

@@ -1,15 +1,11 @@
 import { setTimeout, type Timer } from "../../base/timers.js";
 import {
-  LeaseGrantRequest,
-  LeaseGrantResponse,
-  LeaseKeepAliveRequest,
-  LeaseKeepAliveResponse,
-  LeaseLeasesRequest,
-  LeaseLeasesResponse,
-  LeaseRevokeRequest,
-  LeaseRevokeResponse,
-  LeaseTimeToLiveRequest,
-  LeaseTimeToLiveResponse,
+  LeaseDefinition,
+  type LeaseGrantResponse,
+  type LeaseKeepAliveRequest,
+  type LeaseKeepAliveResponse,
+  type LeaseRevokeResponse,
+  type LeaseTimeToLiveResponse,
 } from "../../gen/etcdserver.js";
 import type { IntegerLike } from "../bytes.js";
 import type { Connection } from "../connection/connection.js";
@@ -17,7 +13,7 @@ import { clientMethod } from "../connection/method.js";
 import { ReconnectingStream } from "../connection/reconnecting-stream.js";
 import { ClosedError, GrpcCode, QuorateClientError, unsentError } from "../errors.js";
 import { clientLimits } from "../limits.js";
-import { decoderWithNames, type LeaseNames, type NamedLeases, namedLease, namedLeases } from "../names.js";
+import { type LeaseNames, type NamedLeases, namedLease, namedLeases } from "../names.js";
 import type { CallOptions } from "../options.js";
 import { checkOptions } from "../unknown-options.js";
 import {
@@ -28,32 +24,11 @@ import {
   type LeaseOwner,
 } from "./kept-lease.js";
 
-const service = "/etcdserverpb.Lease";
-const grantMethod = clientMethod(
-  `${service}/LeaseGrant`,
-  "write",
-  LeaseGrantRequest,
-  decoderWithNames(LeaseGrantResponse, namedLease),
-);
-const revokeMethod = clientMethod(`${service}/LeaseRevoke`, "write", LeaseRevokeRequest, LeaseRevokeResponse);
-const keepAliveMethod = clientMethod(
-  `${service}/LeaseKeepAlive`,
-  "read",
-  LeaseKeepAliveRequest,
-  decoderWithNames(LeaseKeepAliveResponse, namedLease),
-);
-const timeToLiveMethod = clientMethod(
-  `${service}/LeaseTimeToLive`,
-  "read",
-  LeaseTimeToLiveRequest,
-  decoderWithNames(LeaseTimeToLiveResponse, namedLease),
-);
-const listMethod = clientMethod(
-  `${service}/LeaseLeases`,
-  "read",
-  LeaseLeasesRequest,
-  decoderWithNames(LeaseLeasesResponse, namedLeases),
-);
+const grantMethod = clientMethod(LeaseDefinition, "leaseGrant", "write", namedLease);
+const revokeMethod = clientMethod(LeaseDefinition, "leaseRevoke", "write");
+const keepAliveMethod = clientMethod(LeaseDefinition, "leaseKeepAlive", "read", namedLease);
+const timeToLiveMethod = clientMethod(LeaseDefinition, "leaseTimeToLive", "read", namedLease);
+const listMethod = clientMethod(LeaseDefinition, "leaseLeases", "read", namedLeases);
 
 export interface GrantOptions extends CallOptions {
   /** The id of the new lease. Default: the server chooses one. */

@@ -3,34 +3,27 @@
  * v3election).
  */
 import {
-  CampaignRequest,
-  CampaignResponse,
+  type CampaignResponse,
+  ElectionDefinition,
   type LeaderKey,
-  LeaderRequest,
-  LeaderResponse,
-  ProclaimRequest,
-  ProclaimResponse,
-  ResignRequest,
-  ResignResponse,
+  type LeaderResponse,
+  type ProclaimResponse,
+  type ResignResponse,
 } from "../../gen/election.js";
-import { LockRequest, LockResponse, UnlockRequest, UnlockResponse } from "../../gen/lock.js";
+import { LockDefinition, type LockResponse, type UnlockResponse } from "../../gen/lock.js";
 import { type BytesLike, type IntegerLike, toBytes } from "../bytes.js";
-import type { Connection } from "../connection/connection.js";
-import { type ClientMethod, clientMethod } from "../connection/method.js";
+import type { ClientMethod, Connection } from "../connection/connection.js";
+import { clientMethod } from "../connection/method.js";
 import type { CallOptions } from "../options.js";
 
-const lockPath = "/v3lockpb.Lock";
-const lockMethod = waiting(clientMethod(`${lockPath}/Lock`, "write", LockRequest, LockResponse));
-const unlockMethod = clientMethod(`${lockPath}/Unlock`, "write", UnlockRequest, UnlockResponse);
+const lockMethod = waiting(clientMethod(LockDefinition, "lock", "write"));
+const unlockMethod = clientMethod(LockDefinition, "unlock", "write");
 
-const electionPath = "/v3electionpb.Election";
-const campaignMethod = waiting(
-  clientMethod(`${electionPath}/Campaign`, "write", CampaignRequest, CampaignResponse),
-);
-const proclaimMethod = clientMethod(`${electionPath}/Proclaim`, "write", ProclaimRequest, ProclaimResponse);
-const leaderMethod = clientMethod(`${electionPath}/Leader`, "read", LeaderRequest, LeaderResponse);
-const observeMethod = waiting(clientMethod(`${electionPath}/Observe`, "read", LeaderRequest, LeaderResponse));
-const resignMethod = clientMethod(`${electionPath}/Resign`, "write", ResignRequest, ResignResponse);
+const campaignMethod = waiting(clientMethod(ElectionDefinition, "campaign", "write"));
+const proclaimMethod = clientMethod(ElectionDefinition, "proclaim", "write");
+const leaderMethod = clientMethod(ElectionDefinition, "leader", "read");
+const observeMethod = waiting(clientMethod(ElectionDefinition, "observe", "read"));
+const resignMethod = clientMethod(ElectionDefinition, "resign", "write");
 
 function waiting<Request, Response>(
   method: ClientMethod<Request, Response>,

@@ -1,66 +1,33 @@
 /** The Maintenance service: status, storage, alarms and leadership. */
 import {
   type AlarmMember,
-  AlarmRequest,
   AlarmRequest_AlarmAction,
-  AlarmResponse,
   AlarmType,
-  DefragmentRequest,
-  DefragmentResponse,
-  DowngradeRequest,
+  type DefragmentResponse,
   DowngradeRequest_DowngradeAction,
-  DowngradeResponse,
-  HashKVRequest,
-  HashKVResponse,
-  MoveLeaderRequest,
-  MoveLeaderResponse,
-  SnapshotRequest,
-  SnapshotResponse,
-  StatusRequest,
-  StatusResponse,
+  type DowngradeResponse,
+  type HashKVResponse,
+  MaintenanceDefinition,
+  type MoveLeaderResponse,
+  type SnapshotResponse,
+  type StatusResponse,
 } from "../../gen/etcdserver.js";
-import { BackupCheckRequest, BackupCheckResponse } from "../../gen/quorate.js";
+import { type BackupCheckResponse, BackupsDefinition } from "../../gen/quorate.js";
 import type { IntegerLike } from "../bytes.js";
 import type { Connection } from "../connection/connection.js";
 import { clientMethod } from "../connection/method.js";
-import { decoderWithNames, type NamedAlarms, namedAlarms } from "../names.js";
+import { type NamedAlarms, namedAlarms } from "../names.js";
 import type { CallOptions, EndpointCallOptions } from "../options.js";
 
-const service = "/etcdserverpb.Maintenance";
-const alarmListMethod = clientMethod(
-  `${service}/Alarm`,
-  "read",
-  AlarmRequest,
-  decoderWithNames(AlarmResponse, namedAlarms),
-);
-const alarmDisarmMethod = clientMethod(
-  `${service}/Alarm`,
-  "write",
-  AlarmRequest,
-  decoderWithNames(AlarmResponse, namedAlarms),
-);
-const statusMethod = clientMethod(`${service}/Status`, "read", StatusRequest, StatusResponse);
-const hashKvMethod = clientMethod(`${service}/HashKV`, "read", HashKVRequest, HashKVResponse);
-const defragmentMethod = clientMethod(
-  `${service}/Defragment`,
-  "write",
-  DefragmentRequest,
-  DefragmentResponse,
-);
-const moveLeaderMethod = clientMethod(
-  `${service}/MoveLeader`,
-  "write",
-  MoveLeaderRequest,
-  MoveLeaderResponse,
-);
-const downgradeMethod = clientMethod(`${service}/Downgrade`, "write", DowngradeRequest, DowngradeResponse);
-const snapshotMethod = clientMethod(`${service}/Snapshot`, "read", SnapshotRequest, SnapshotResponse);
-const backupCheckMethod = clientMethod(
-  "/quorate.v1.Backups/BackupCheck",
-  "read",
-  BackupCheckRequest,
-  BackupCheckResponse,
-);
+const alarmListMethod = clientMethod(MaintenanceDefinition, "alarm", "read", namedAlarms);
+const alarmDisarmMethod = clientMethod(MaintenanceDefinition, "alarm", "write", namedAlarms);
+const statusMethod = clientMethod(MaintenanceDefinition, "status", "read");
+const hashKvMethod = clientMethod(MaintenanceDefinition, "hashKV", "read");
+const defragmentMethod = clientMethod(MaintenanceDefinition, "defragment", "write");
+const moveLeaderMethod = clientMethod(MaintenanceDefinition, "moveLeader", "write");
+const downgradeMethod = clientMethod(MaintenanceDefinition, "downgrade", "write");
+const snapshotMethod = clientMethod(MaintenanceDefinition, "snapshot", "read");
+const backupCheckMethod = clientMethod(BackupsDefinition, "backupCheck", "read");
 /** A member waits 8 s for its bucket, which is longer than the usual deadline of a call. */
 const backupCheckMs = 15_000;
 

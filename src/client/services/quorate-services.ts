@@ -2,17 +2,18 @@
 import { newMessage } from "../../base/protobuf/new-message.js";
 import {
   AuditSearchRequest,
-  AuditSearchResponse,
+  type AuditSearchResponse,
   KeyListRequest,
-  KeyListResponse,
-  LimitListRequest,
-  LimitListResponse,
-  LimitSetResponse,
-  MemberLoadRequest,
-  MemberLoadResponse,
-  SlowRequestsRequest,
-  SlowRequestsResponse,
-  UsageLimit,
+  type KeyListResponse,
+  KeysDefinition,
+  type LimitListResponse,
+  type LimitSetResponse,
+  LimitsDefinition,
+  LoadDefinition,
+  type MemberLoadResponse,
+  RecordsDefinition,
+  type SlowRequestsResponse,
+  type UsageLimit,
 } from "../../gen/quorate.js";
 import { type BytesLike, type IntegerLike, toBytes } from "../bytes.js";
 import type { Connection } from "../connection/connection.js";
@@ -21,12 +22,12 @@ import type { CallOptions, EndpointCallOptions } from "../options.js";
 import { checkOptions } from "../unknown-options.js";
 
 const methods = {
-  keyList: clientMethod("/quorate.v1.Keys/KeyList", "read", KeyListRequest, KeyListResponse),
-  limitSet: clientMethod("/quorate.v1.Limits/LimitSet", "write", UsageLimit, LimitSetResponse),
-  limitList: clientMethod("/quorate.v1.Limits/LimitList", "read", LimitListRequest, LimitListResponse),
-  load: clientMethod("/quorate.v1.Load/MemberLoad", "read", MemberLoadRequest, MemberLoadResponse),
-  audit: clientMethod("/quorate.v1.Records/AuditSearch", "read", AuditSearchRequest, AuditSearchResponse),
-  slow: clientMethod("/quorate.v1.Records/SlowRequests", "read", SlowRequestsRequest, SlowRequestsResponse),
+  keyList: clientMethod(KeysDefinition, "keyList", "read"),
+  limitSet: clientMethod(LimitsDefinition, "limitSet", "write"),
+  limitList: clientMethod(LimitsDefinition, "limitList", "read"),
+  load: clientMethod(LoadDefinition, "memberLoad", "read"),
+  audit: clientMethod(RecordsDefinition, "auditSearch", "read"),
+  slow: clientMethod(RecordsDefinition, "slowRequests", "read"),
 };
 
 /** The other fields of KeyListRequest in `proto/quorate.proto`. */

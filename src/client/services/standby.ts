@@ -1,23 +1,19 @@
 /** Failover and switchover, and the calls by which a standby replicates its primary. etcd answers Unimplemented. */
 import {
-  StandbyBeginRequest,
-  StandbyBeginResponse,
-  StandbyConfirmRequest,
-  StandbyConfirmResponse,
-  StandbyFenceRequest,
-  StandbyFenceResponse,
-  StandbyFollowRequest,
-  StandbyFollowResponse,
-  StandbyHandOverRequest,
-  StandbyHandOverResponse,
-  StandbyPromoteRequest,
-  StandbyPromoteResponse,
-  StandbyStatusRequest,
-  StandbyStatusResponse,
-  StandbyTakeRequest,
-  StandbyTakeResponse,
-  StandbyWaitRequest,
-  StandbyWaitResponse,
+  type StandbyBeginResponse,
+  type StandbyConfirmRequest,
+  type StandbyConfirmResponse,
+  StandbyDefinition,
+  type StandbyFenceRequest,
+  type StandbyFenceResponse,
+  type StandbyFollowRequest,
+  type StandbyFollowResponse,
+  type StandbyHandOverResponse,
+  type StandbyPromoteResponse,
+  type StandbyStatusResponse,
+  type StandbyTakeRequest,
+  type StandbyTakeResponse,
+  type StandbyWaitResponse,
 } from "../../gen/quorate.js";
 import type { IntegerLike } from "../bytes.js";
 import type { Connection } from "../connection/connection.js";
@@ -25,22 +21,16 @@ import { clientMethod } from "../connection/method.js";
 import type { CallOptions, EndpointCallOptions } from "../options.js";
 import { checkOptions } from "../unknown-options.js";
 
-const service = "/quorate.v1.Standby";
 const methods = {
-  follow: clientMethod(`${service}/StandbyFollow`, "read", StandbyFollowRequest, StandbyFollowResponse),
-  take: clientMethod(`${service}/StandbyTake`, "read", StandbyTakeRequest, StandbyTakeResponse),
-  handOver: clientMethod(
-    `${service}/StandbyHandOver`,
-    "write",
-    StandbyHandOverRequest,
-    StandbyHandOverResponse,
-  ),
-  status: clientMethod(`${service}/StandbyStatus`, "read", StandbyStatusRequest, StandbyStatusResponse),
-  promote: clientMethod(`${service}/StandbyPromote`, "write", StandbyPromoteRequest, StandbyPromoteResponse),
-  begin: clientMethod(`${service}/StandbyBegin`, "write", StandbyBeginRequest, StandbyBeginResponse),
-  confirm: clientMethod(`${service}/StandbyConfirm`, "read", StandbyConfirmRequest, StandbyConfirmResponse),
-  fence: clientMethod(`${service}/StandbyFence`, "write", StandbyFenceRequest, StandbyFenceResponse),
-  wait: clientMethod(`${service}/StandbyWait`, "read", StandbyWaitRequest, StandbyWaitResponse),
+  follow: clientMethod(StandbyDefinition, "standbyFollow", "read"),
+  take: clientMethod(StandbyDefinition, "standbyTake", "read"),
+  handOver: clientMethod(StandbyDefinition, "standbyHandOver", "write"),
+  status: clientMethod(StandbyDefinition, "standbyStatus", "read"),
+  promote: clientMethod(StandbyDefinition, "standbyPromote", "write"),
+  begin: clientMethod(StandbyDefinition, "standbyBegin", "write"),
+  confirm: clientMethod(StandbyDefinition, "standbyConfirm", "read"),
+  fence: clientMethod(StandbyDefinition, "standbyFence", "write"),
+  wait: clientMethod(StandbyDefinition, "standbyWait", "read"),
 };
 
 export interface HandOverOptions extends CallOptions {

@@ -1,16 +1,11 @@
 /** Asks a cluster whether it still has the history that a client has seen. An etcd answers Unimplemented. */
-import { TimelineCheckRequest, TimelineCheckResponse } from "../../gen/timeline.js";
+import { type TimelineCheckResponse, TimelinesDefinition } from "../../gen/timeline.js";
 import type { IntegerLike } from "../bytes.js";
 import type { Connection } from "../connection/connection.js";
 import { clientMethod } from "../connection/method.js";
 import type { CallOptions } from "../options.js";
 
-const checkMethod = clientMethod(
-  "/quorate.v1.Timelines/TimelineCheck",
-  "read",
-  TimelineCheckRequest,
-  TimelineCheckResponse,
-);
+const checkMethod = clientMethod(TimelinesDefinition, "timelineCheck", "read");
 
 export interface TimelinePosition {
   /** The timeline's id, from an earlier answer. */

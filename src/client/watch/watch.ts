@@ -4,8 +4,9 @@ import {
   type ResponseHeader,
   WatchCreateRequest,
   WatchCreateRequest_FilterType,
-  WatchRequest,
-  WatchResponse,
+  WatchDefinition,
+  type WatchRequest,
+  type WatchResponse,
 } from "../../gen/etcdserver.js";
 import { type BytesLike, type IntegerLike, type RangeOptions, toKeyRange } from "../bytes.js";
 import type { Connection } from "../connection/connection.js";
@@ -29,7 +30,7 @@ import { type HistorySource, type LostHistory, SeenHistory } from "./seen-histor
 import { WatchCreation } from "./watch-creation.js";
 import { Watcher, type WatcherOwner } from "./watcher.js";
 
-const watchMethod = clientMethod("/etcdserverpb.Watch/Watch", "read", WatchRequest, WatchResponse);
+const watchMethod = clientMethod(WatchDefinition, "watch", "read");
 
 export interface WatchOptions extends RangeOptions, ConnectionListener {
   /**

@@ -3,8 +3,7 @@ import { setTimeout } from "../../base/timers.js";
 import type { ResponseHeader, WatchCreateRequest, WatchResponse } from "../../gen/etcdserver.js";
 import { type Event, Event_EventType, type KeyValue } from "../../gen/kv.js";
 import { deadlineAfter } from "../connection/call.js";
-import type { WatchCanceledError } from "../errors.js";
-import { canceledBy, GrpcCode, QuorateClientError } from "../errors.js";
+import { canceledBy, GrpcCode, QuorateClientError, unsentError, type WatchCanceledError } from "../errors.js";
 import { withJson } from "../json.js";
 import { clientLimits } from "../limits.js";
 import type { CallOptions, ConnectionListener } from "../options.js";
@@ -114,7 +113,7 @@ export class Watcher implements AsyncIterable<WatchBatch>, AsyncDisposable {
     const earlier = this.problem;
     while (this.first === undefined) {
       const { end, problem } = this;
-      if (end !== undefined) throw end.error ?? canceled("the watch is closed");
+      if (end !== undefined) throw end.error ?? unsentError(GrpcCode.Canceled, "the watch is closed");
       // An error with an endpoint comes from a server: the next one may accept the watch.
       const isUnreachable = problem?.code === GrpcCode.Unavailable && problem.endpoint === undefined;
       if (isUnreachable && problem !== earlier && options.timeoutMs === undefined) throw problem;
@@ -268,10 +267,6 @@ export class Watcher implements AsyncIterable<WatchBatch>, AsyncDisposable {
     this.wakers = [];
     for (const waker of wakers) waker();
   }
-}
-
-function canceled(text: string): QuorateClientError {
-  return new QuorateClientError(GrpcCode.Canceled, text, false, undefined);
 }
 
 function toWatchEvent(event: Event): WatchEvent {

@@ -5,8 +5,12 @@
 
 import { toClientError } from "../../../src/client/connection/call-error.js";
 import type { CallTarget } from "../../../src/client/connection/call-target.js";
-import type { Connection, DuplexHandlers, DuplexStream } from "../../../src/client/connection/connection.js";
-import type { ClientMethod } from "../../../src/client/connection/method.js";
+import type {
+  ClientMethod,
+  Connection,
+  DuplexHandlers,
+  DuplexStream,
+} from "../../../src/client/connection/connection.js";
 import {
   GrpcCode,
   QuorateClientError,

@@ -10,7 +10,12 @@ import type { QuorateClient } from "../../../src/client/client.js";
 import type { DuplexStream } from "../../../src/client/connection/connection.js";
 import { clientMethod } from "../../../src/client/connection/method.js";
 import { QuorateClientError } from "../../../src/client/errors.js";
-import { WatchCreateRequest, WatchRequest, WatchResponse } from "../../../src/gen/etcdserver.js";
+import {
+  WatchCreateRequest,
+  WatchDefinition,
+  type WatchRequest,
+  type WatchResponse,
+} from "../../../src/gen/etcdserver.js";
 import { Event_EventType } from "../../../src/gen/kv.js";
 import { Dice } from "../../support/dice.js";
 import { ClientMemory } from "./client-memory.js";
@@ -18,7 +23,7 @@ import type { ProgramDeps } from "./clients.js";
 import type { SimulatedConnection } from "./connection.js";
 import type { SiteName } from "./link.js";
 
-const watchMethod = clientMethod("/etcdserverpb.Watch/Watch", "read", WatchRequest, WatchResponse);
+const watchMethod = clientMethod(WatchDefinition, "watch", "read");
 const timeoutMs = 2_000;
 const lookEveryUs = 700_000;
 

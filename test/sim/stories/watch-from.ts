@@ -3,11 +3,16 @@
 import { utf8Text, zeroByte } from "../../../src/base/bytes.js";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { clientMethod } from "../../../src/client/connection/method.js";
-import { WatchCreateRequest, WatchRequest, WatchResponse } from "../../../src/gen/etcdserver.js";
+import {
+  WatchCreateRequest,
+  WatchDefinition,
+  type WatchRequest,
+  type WatchResponse,
+} from "../../../src/gen/etcdserver.js";
 import type { SiteName } from "../sites/link.js";
 import type { World } from "../sites/world.js";
 
-export const watchMethod = clientMethod("/etcdserverpb.Watch/Watch", "read", WatchRequest, WatchResponse);
+export const watchMethod = clientMethod(WatchDefinition, "watch", "read");
 
 export async function watchFrom(world: World, site: SiteName, startRevision: number): Promise<string> {
   const connection = world.connection(site, world.clusters[site].urls);
