@@ -157,26 +157,15 @@ export async function assembleMember<Peers extends MemberPeers>(
   const backups = openBackups(loaded, ports, { ...context, ...saved });
   new LogCompactor({ ...context, keeper, output, archive: backups });
   const upkeep = new LocalUpkeep(own, { ...context, ...saved, compactor, backups, space, intake, stall });
-  const asked = {
-    cluster,
-    leases,
-    decisions,
-    hashes,
-    backups,
-    stores,
-    monitor,
-    identity,
-    selfManaged,
-    space,
-  };
 
   const links = new MemberLinks(own, { ...context, identity });
-  const parts = {
+  const answering = {
     ...{ core, driver, peers, keeper, snapshots, output, compactor, stores, timelines, space, intake },
     ...{ leaders, requests, leases, hub, keys, cluster, health, decisions, changes, versions, watermarks },
     ...{ election, warnings, hashes, checks, backups, identity, selfManaged, gate, reachability, links },
-    answers: peerAnswers(own, { ...context, ...asked, leaseTiming, access, requests }),
   };
+  const answers = peerAnswers(own, { ...context, ...answering, leaseTiming, monitor, access });
+  const parts = { ...answering, answers };
   observer.assembled(parts);
   driver.on("behind", News.Appends | News.State, () => ports.loop.noteWrite());
   driver.on("behind", News.Turn, (effects) => observer.turned(effects));

@@ -117,6 +117,11 @@ export function errorWithReason(code: PlainErrorCode, reason: string): StoreErro
   return new StoreError({ code: "Other", status, text: `${text}: ${reason}` });
 }
 
+/** A failure that has no name in etcd, worded like those that have one. */
+export function refusalError(status: GrpcCodeName, reason: string): StoreError {
+  return new StoreError({ code: "Other", status, text: `etcdserver: ${reason}` });
+}
+
 /** The failure of a request that a member had not begun when it stopped. */
 export function notBegunError(): StoreError {
   return new StoreError({ code: "Stopped", hadNoEffect: true });

@@ -6,6 +6,7 @@
  */
 
 import type { EpochMs } from "../../base/brand.js";
+import { groupBy } from "../../base/collections/group-by.js";
 import { isNamed } from "../../core/timelines/timelines.js";
 import { endOfLog } from "./log-end.js";
 import { inLogOrder, startIndexOf } from "./log-order.js";
@@ -160,13 +161,7 @@ function partOf(files: BackupFiles, head?: SegmentHead): Series {
 }
 
 function bySeriesName(backups: readonly BackupFiles[]): BackupFiles[][] {
-  const parts = new Map<string, BackupFiles[]>();
-  for (const files of backups) {
-    const key = files.series ?? files.name;
-    if (!parts.has(key)) parts.set(key, []);
-    parts.get(key)!.push(files);
-  }
-  return [...parts.values()];
+  return [...groupBy(backups, ({ series, name }) => series ?? name).values()];
 }
 
 /** Uses up `one`. */

@@ -37,8 +37,8 @@ export function runGateway(args: readonly string[]): Promise<void> {
     const log = openLogWriter(defaultLogConfig, memoryOfProcess().shares);
     warnOfWords(words, log);
     const endpoints = await findAddresses(flags, log);
-    const options = { endpoints, retryDelayMs: flags.durationMs("retry-delay") };
-    const server = startGateway(parseAddress(flags.text("listen-addr")), options, log);
+    const retryDelayMs = flags.durationMs("retry-delay");
+    const server = startGateway(parseAddress(flags.text("listen-addr")), endpoints, retryDelayMs, log);
     server.once("listening", () => void notifySystemd(process.env, log));
     server.once("error", (error) => {
       log.fatal(caller, "the gateway can not listen", { error: error.message });
@@ -64,10 +64,8 @@ function parseAddress(text: string): Address {
 
 function startGateway(
   listen: Address,
-  {
-    endpoints: addresses,
-    retryDelayMs,
-  }: { readonly endpoints: readonly Address[]; readonly retryDelayMs: number },
+  addresses: readonly Address[],
+  retryDelayMs: number,
   log: Logger,
 ): Server {
   const endpoints = addresses.map((address): Endpoint => ({ ...address, retryAtMs: 0 }));

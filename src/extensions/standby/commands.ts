@@ -1,5 +1,6 @@
 /** The commands that change a cluster's role: `standby promote`, `follow` and `resume`. Each can be repeated, at any member. */
 import type { Revision } from "../../base/brand.js";
+import { refusalError } from "../../base/etcd/errors.js";
 import { shell } from "../../base/text/printed-text.js";
 import type { QuorateClient } from "../../client/client.js";
 import { QuorateClientError } from "../../client/errors.js";
@@ -34,7 +35,7 @@ import type { Replicator } from "./replicator.js";
 import type { RoleMachine } from "./role-machine.js";
 import type { Source } from "./source.js";
 import type { StandbyStatus } from "./status.js";
-import { beginToFollow, clientUrlsOf, refusalError, writeRoleStep, writeStep } from "./steps.js";
+import { beginToFollow, clientUrlsOf, writeRoleStep, writeStep } from "./steps.js";
 import type { Switchover } from "./switchover.js";
 
 /** The timeout of each call to the other cluster. */

@@ -1,11 +1,11 @@
 /** `standby wait`: clients wait at the primary until a standby confirms that it has a revision on its disks. */
 import type { Revision } from "../../base/brand.js";
+import { refusalError } from "../../base/etcd/errors.js";
 import type { Caller } from "../../core/auth/caller.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { locate, type Position, positionOf } from "../../core/timelines/timelines.js";
 import type { Member } from "../../member/contract.js";
 import { Conditions } from "./conditions.js";
-import { refusalError } from "./steps.js";
 
 export interface ConfirmationsDeps {
   readonly member: Member;

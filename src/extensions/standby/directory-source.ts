@@ -8,11 +8,17 @@ import { inSteps } from "../../base/async/next-turn.js";
 import type { EpochMs } from "../../base/brand.js";
 import { utf8Text } from "../../base/bytes.js";
 import type { Logger } from "../../base/logger.js";
+import { newMessage } from "../../base/protobuf/new-message.js";
 import { RequestField, requestFieldOf } from "../../core/apply/raft-request.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { LogPosition } from "../../core/timelines/role.js";
 import type { Timeline } from "../../core/timelines/timelines.js";
-import type { StandbyTakeHead, StandbyTakeResponse, StoreRecord, StoreRevision } from "../../gen/quorate.js";
+import {
+  StandbyTakeHead,
+  type StandbyTakeResponse,
+  type StoreRecord,
+  type StoreRevision,
+} from "../../gen/quorate.js";
 import { processLoop } from "../../loop/process-loop.js";
 import { pause } from "../../member/timers/pause.js";
 import type { EtcdFile } from "../../storage/etcd/etcd-file.js";
@@ -253,20 +259,13 @@ export class DirectorySource implements Source {
   ): AsyncGenerator<StandbyTakeResponse> {
     const { applied, revision } = positionOf(file);
     this.taken = { timelines: histories, revision, logPosition: { ...applied, timeMs: savedMs } };
-    const head: StandbyTakeHead = {
+    const head = newMessage(StandbyTakeHead, {
       histories,
       index: BigInt(applied.index),
       term: BigInt(applied.term),
       timeMs: BigInt(savedMs),
       revision: BigInt(revision),
-      compactRevision: -1n,
-      fromRevision: 0n,
-      firstPart: 0n,
-      isClosed: false,
-      handOverId: "",
-      isProvisional: false,
-      wholeBytes: 0n,
-    };
+    });
     // Leases come after the keys in the file, and keys can only be attached to leases that are there.
     const records: StoreRecord[] = [];
     const found = this.read(file, {

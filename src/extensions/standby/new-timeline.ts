@@ -1,5 +1,6 @@
 /** A cluster that accepts writes after another one starts a timeline above every revision that clients may have seen there. */
 import type { Revision } from "../../base/brand.js";
+import { refusalError } from "../../base/etcd/errors.js";
 import type { Logger } from "../../base/logger.js";
 import type { Random } from "../../base/prng.js";
 import type { Caller } from "../../core/auth/caller.js";
@@ -10,7 +11,7 @@ import type { TimelineStarted } from "../../gen/quorate.js";
 import { randomId } from "../../member/cluster/timelines.js";
 import type { Member } from "../../member/contract.js";
 import { standbyLimits } from "./limits.js";
-import { refusalError, writeRoleStep, writeSite } from "./steps.js";
+import { writeRoleStep, writeSite } from "./steps.js";
 
 export interface TimelineDeps {
   readonly member: Member;

@@ -1,6 +1,5 @@
 /** Proposes the log entries that change the replication role. */
-import { StoreError } from "../../base/etcd/errors.js";
-import type { GrpcCode } from "../../base/grpc-code.js";
+import { refusalError } from "../../base/etcd/errors.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import type { Caller } from "../../core/auth/caller.js";
 import type { Clock } from "../../core/ports/clock.js";
@@ -67,10 +66,6 @@ export function clientUrlsOf({ cluster }: Member): string[] {
 /** False for the directory or bucket that a standby may follow instead of a cluster. */
 export function isUrl(name: string): boolean {
   return name.includes("://") ? !/^s3:/i.test(name) : !name.includes("/");
-}
-
-export function refusalError(status: keyof typeof GrpcCode, reason: string): StoreError {
-  return new StoreError({ code: "Other", status, text: `etcdserver: ${reason}` });
 }
 
 /** Limits the length of the URL lists in a request of the Standby service, where every list of strings holds URLs. Errors: InvalidArgument. */

@@ -3,19 +3,16 @@
  * them. 3. The primary is demoted for good, and only then the standby is promoted. So the two never both accept writes, and the primary
  * resumes by itself if anything fails before the third step.
  */
-import { StoreError } from "../../base/etcd/errors.js";
-import type { Logger } from "../../base/logger.js";
-import type { Random } from "../../base/prng.js";
+import { refusalError, StoreError } from "../../base/etcd/errors.js";
 import { shell } from "../../base/text/printed-text.js";
 import type { QuorateClient } from "../../client/client.js";
 import { GrpcCode, isClientError } from "../../client/errors.js";
 import { type Caller, ownServer } from "../../core/auth/caller.js";
-import type { Clock } from "../../core/ports/clock.js";
 import { handedOverText } from "../../core/timelines/errors.js";
 import { randomId } from "../../member/cluster/timelines.js";
-import type { Member } from "../../member/contract.js";
 import type { Conditions } from "./conditions.js";
 import { standbyLimits } from "./limits.js";
+import type { TimelineDeps } from "./new-timeline.js";
 import { surveyMembers, withRemedy } from "./other-site.js";
 import type { StandbyPorts } from "./ports.js";
 import type { Replicator } from "./replicator.js";
@@ -23,17 +20,13 @@ import { followsDemoted } from "./risks.js";
 import type { RoleMachine } from "./role-machine.js";
 import { ClusterSource, type Source } from "./source.js";
 import { lackingWrites, type StandbyStatus } from "./status.js";
-import { clientUrlsOf, refusalError, writeStep } from "./steps.js";
+import { clientUrlsOf, writeStep } from "./steps.js";
 
 const retryMs = 1_000;
 /** The timeout of each call to the primary. */
 const timeoutMs = 3_000;
 
-export interface SwitchoverDeps extends Pick<StandbyPorts, "connect"> {
-  readonly member: Member;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
+export interface SwitchoverDeps extends TimelineDeps, Pick<StandbyPorts, "connect"> {
   readonly conditions: Conditions;
   readonly roles: Pick<RoleMachine, "role">;
   readonly source: Source;

@@ -12,7 +12,7 @@
  */
 
 import { atMost } from "../../base/async/at-most.js";
-import { isTimeout, StoreError } from "../../base/etcd/errors.js";
+import { isTimeout, refusalError } from "../../base/etcd/errors.js";
 import { noDataText } from "../../base/etcd/refusal-texts.js";
 import { RequestField, requestFieldOf } from "../../core/apply/raft-request.js";
 import type { Caller } from "../../core/auth/caller.js";
@@ -74,9 +74,9 @@ export class ClientGate implements Gate {
   async pass(needed: KnownPermissions, caller: Caller): Promise<void> {
     const { clock } = this.deps;
     for (this.review(); !this.admits(needed); this.review()) {
-      if (this.hold !== undefined) throw unavailable(this.hold);
+      if (this.hold !== undefined) throw refusalError("Unavailable", this.hold);
       if (needed === "current") await this.catchUp(caller);
-      else if (this.refusal !== undefined) throw unavailable(this.refusal);
+      else if (this.refusal !== undefined) throw refusalError("Unavailable", this.refusal);
       else await atMost(this.closure!.overdueMs - clock.monotonicMs(), this.closure!.ended, clock);
     }
   }
@@ -183,8 +183,4 @@ function closureUntil(overdueMs: number): Closure {
 
 function enablesAuth({ type, data }: Entry): boolean {
   return type === EntryType.Normal && requestFieldOf(data) === RequestField.AuthEnable;
-}
-
-function unavailable(reason: string): StoreError {
-  return new StoreError({ code: "Other", status: "Unavailable", text: `etcdserver: ${reason}` });
 }

@@ -1,7 +1,7 @@
 /** Repeats an RPC to the leader, whichever member leads, until a leader answers it. */
 
 import type { MemberId } from "../../base/brand.js";
-import { isStoreError, StoreError, storeError } from "../../base/etcd/errors.js";
+import { isStoreError, storeError } from "../../base/etcd/errors.js";
 import type { Deadline } from "../../core/admission/verdict.js";
 import type { PartContext } from "../context.js";
 import { pause } from "../timers/pause.js";
@@ -9,6 +9,8 @@ import type { LeaderWatch } from "./leader-watch.js";
 
 /** Pause before a leader that did not answer is asked again; etcd waits as long. */
 const retryPauseMs = 50;
+/** The errors that do not depend on who leads. */
+const finalCodes = ["RequestTooManyRequests", "NotCapable", "Canceled"] as const;
 
 /** Errors: Timeout, TimeoutDueToLeaderFail, Stopped, RequestTooManyRequests, NotCapable, Canceled. */
 export async function askLeader<Answer>(
@@ -38,15 +40,7 @@ async function attempt<Answer>(ask: () => PromiseLike<Answer | "notLeader">): Pr
   } catch (error) {
     // Drops `hadNoEffect`: an earlier attempt may have had an effect.
     if (isStoreError(error, "Stopped")) throw storeError("Stopped");
-    if (isFinal(error)) throw error;
+    if (finalCodes.some((code) => isStoreError(error, code))) throw error;
     return "notLeader";
   }
-}
-
-/** True for errors that do not depend on who leads. */
-function isFinal(error: unknown): boolean {
-  const { code } = error instanceof StoreError ? error.detail : { code: undefined };
-  return (
-    code === "Stopped" || code === "RequestTooManyRequests" || code === "NotCapable" || code === "Canceled"
-  );
 }

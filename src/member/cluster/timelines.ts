@@ -5,6 +5,7 @@
  * A first timeline is named on demand, so a cluster that only serves etcd's API, without backups, has only etcd's entries in its log.
  */
 import { StoreError } from "../../base/etcd/errors.js";
+import { hexId } from "../../base/go/format.js";
 import type { Random } from "../../base/prng.js";
 import { ownServer } from "../../core/auth/caller.js";
 import { unpromotedId } from "../../core/timelines/precedence.js";
@@ -84,10 +85,6 @@ export class MemberTimelines implements Timelines {
 
 /** 64 random bits in hexadecimal. */
 export function randomId(random: Random): string {
-  const half = (): string =>
-    random
-      .below(2 ** 32)
-      .toString(16)
-      .padStart(8, "0");
+  const half = (): string => hexId(BigInt(random.below(2 ** 32)), 8);
   return half() + half();
 }

@@ -8,6 +8,7 @@
  */
 
 import type { MemberId, Revision } from "../../base/brand.js";
+import { groupBy } from "../../base/collections/group-by.js";
 import { DamageError, RefusalError, StoreError } from "../../base/etcd/errors.js";
 import { formatDurationMs } from "../../base/go/values.js";
 import { limits } from "../../base/limits.js";
@@ -282,15 +283,9 @@ export interface Verdict {
 
 /** `found` has all members of the cluster. Those that could not be compared count for the size of a majority. */
 export function judgeHashes(found: readonly MemberHash[]): Verdict {
-  const groups = new Map<MemberHash["hash"], MemberHash[]>();
-  for (const one of found) {
-    if (one.hash === undefined) continue;
-    const group = groups.get(one.hash);
-    if (group === undefined) groups.set(one.hash, [one]);
-    else group.push(one);
-  }
+  const answered = found.filter(({ hash }) => hash !== undefined);
   const isMajority = (group: readonly MemberHash[]): boolean => 2 * group.length > found.length;
-  const all = [...groups.values()];
+  const all = [...groupBy(answered, ({ hash }) => hash).values()];
   const hasMajority = all.some(isMajority);
   return { deviating: all.length > 1 ? all.filter((group) => !isMajority(group)) : [], hasMajority };
 }

@@ -4,37 +4,29 @@ import type { Revision } from "../../base/brand.js";
 import type { KeySpan } from "../../base/collections/key-interval.js";
 import type { AlarmRecord } from "../../core/apply/alarms.js";
 import type { HashResult } from "../../core/mvcc/compaction-hash.js";
-import type { MemberBackups } from "../../core/ports/backups.js";
 import type { StoreView } from "../../core/ports/revision-store.js";
 import type { DataKind } from "../../memory/port.js";
-import type { ClusterControl } from "../cluster/cluster-control.js";
 import type { HashScope, PartContext } from "../context.js";
 import type { Asker, DeleteSpace, MemberStatus, Upkeep } from "../contract.js";
-import type { Hashes } from "../corruption/hash.js";
 import type { StalledWrites } from "../health/stalled-writes.js";
-import type { MemberRequests } from "../requests/requests.js";
+import type { MemberParts } from "../member.js";
 import type { Settings } from "../settings.js";
-import type { DiskIntake } from "../space/disk-intake.js";
-import type { QuorumSpace } from "../space/quorum-space.js";
-import type { StoreKeeper } from "../store/store-keeper.js";
-import type { Compactor } from "./compactor.js";
+
+interface UpkeepDeps
+  extends PartContext<"core" | "clock" | "headroom" | "memoryShortage" | "hashed">,
+    Pick<
+      MemberParts,
+      "keeper" | "cluster" | "compactor" | "space" | "intake" | "hashes" | "requests" | "backups"
+    > {
+  readonly stall: StalledWrites;
+}
 
 export class LocalUpkeep implements Upkeep {
   private defragmenting: Promise<void> | undefined;
 
   constructor(
     private readonly options: Settings<"clusterId" | "memberId" | "name" | "quotaBytes">,
-    private readonly deps: PartContext<"core" | "clock" | "headroom" | "memoryShortage" | "hashed"> & {
-      readonly keeper: StoreKeeper;
-      readonly cluster: ClusterControl;
-      readonly compactor: Compactor;
-      readonly space: QuorumSpace;
-      readonly intake: DiskIntake;
-      readonly stall: StalledWrites;
-      readonly hashes: Hashes;
-      readonly requests: MemberRequests;
-      readonly backups: MemberBackups;
-    },
+    private readonly deps: UpkeepDeps,
   ) {}
 
   status(): MemberStatus {

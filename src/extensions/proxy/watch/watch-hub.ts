@@ -108,10 +108,9 @@ export class WatchHub implements WatchOwner {
         : status;
     if (cannotServe(reason)) this.deps.link.leave(source.channel);
     const mayGoOn = source.next > 0n && !source.isPartial;
-    const [going, failing] = split(
-      watches,
-      ({ next, client }) => mayGoOn && next > 0n && !client.checksTimeline,
-    );
+    const goesOn = ({ next, client }: ClientWatch): boolean => mayGoOn && next > 0n && !client.checksTimeline;
+    const going = watches.filter(goesOn);
+    const failing = watches.filter((watch) => !goesOn(watch));
     if (going.length > 0) void this.open(going);
     for (const { client } of failing) client.fail(reason);
   }
@@ -125,9 +124,4 @@ export class WatchHub implements WatchOwner {
 
 function lowestNext(watches: readonly ClientWatch[]): bigint {
   return watches.reduce((lowest, { next }) => (next < lowest ? next : lowest), watches[0]!.next);
-}
-
-/** Returns the items that pass the test, and the others. */
-function split<Item>(items: readonly Item[], test: (item: Item) => boolean): [Item[], Item[]] {
-  return [items.filter(test), items.filter((item) => !test(item))];
 }

@@ -7,6 +7,8 @@
  *     com.coreos.airlock/groups/<group>/quorate/record         since when each slot is held, and what happened last
  *     com.coreos.airlock/groups/<group>/quorate/waiting/<id>   a machine that was refused and may ask again
  */
+
+import { groupBy } from "../../../base/collections/group-by.js";
 import { rebootLimits } from "../limits.js";
 import {
   airlockFolder,
@@ -161,12 +163,8 @@ export function readGroups(pairs: readonly Pair[]): {
   readonly problems: readonly string[];
 } {
   const stored = pairs.map(({ key }) => groupOfKey(key)).filter((known) => known?.kind === "airlock");
-  const byFolder = new Map<string, Pair[]>();
-  for (const pair of pairs) {
-    // The folder of a group has three parts.
-    const folder = `${pair.key.split("/", 3).join("/")}/`;
-    if (byFolder.get(folder)?.push(pair) === undefined) byFolder.set(folder, [pair]);
-  }
+  // The folder of a group has three parts.
+  const byFolder = groupBy(pairs, ({ key }) => `${key.split("/", 3).join("/")}/`);
   const groups: Group[] = [];
   const problems: string[] = [];
   for (const name of stored.map((known) => known!.group).sort()) {
