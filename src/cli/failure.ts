@@ -40,6 +40,11 @@ export class CliExit extends Error {
   }
 }
 
+/** A failure with the usual exit code, 1. */
+export function cliError(message: string): CliFailure {
+  return new CliFailure(ExitCode.Error, message);
+}
+
 export function badArguments(message: string): CliFailure {
   return new CliFailure(ExitCode.BadArguments, message);
 }
@@ -49,6 +54,21 @@ export function onlyArgument(positional: readonly string[], message: string): st
   const [argument] = positional;
   if (argument === undefined || positional.length !== 1) throw badArguments(message);
   return argument;
+}
+
+/** Returns the arguments of a command that takes two. Errors: CliFailure with `message`. */
+export function twoArguments(positional: readonly string[], message: string): readonly [string, string] {
+  if (positional.length !== 2) throw badArguments(message);
+  return [positional[0]!, positional[1]!];
+}
+
+/** Returns the result of `read`. If that throws, the command ends with the failure that `failureOf` makes of the message. */
+export function orFail<Value>(read: () => Value, failureOf: (reason: string) => CliFailure): Value {
+  try {
+    return read();
+  } catch (error) {
+    throw failureOf((error as Error).message);
+  }
 }
 
 const deadlineText = "context deadline exceeded";

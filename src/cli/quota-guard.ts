@@ -1,7 +1,7 @@
 /** Keeps a command that writes much from filling the store. At its quota, a cluster refuses the writes of all clients. */
 import { bytesText } from "../base/text/quantities.js";
 import type { QuorateClient } from "../client/index.js";
-import { CliFailure, ExitCode } from "./failure.js";
+import { cliError } from "./failure.js";
 
 /** This part of the quota is left for other clients. */
 const reserveShare = 0.02;
@@ -30,8 +30,7 @@ export class QuotaGuard {
     this.creditBytes = roomBytes / 2;
     if (bytes <= roomBytes) return;
     const [needed, room] = [bytes, Math.max(0, roomBytes)].map((size) => bytesText(size));
-    throw new CliFailure(
-      ExitCode.Error,
+    throw cliError(
       `the store lacks space: this needs ${needed}, and ${room} are left below the quota. ` +
         "Compact the history, raise --quota-backend-bytes, or work on longer prefixes and compact in between",
     );

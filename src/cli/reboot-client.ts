@@ -11,7 +11,7 @@ import { machinesPrefix, type Voter } from "../extensions/reboots/rules/quorum.j
 import { airlockPrefix, RebootDataError } from "../extensions/reboots/rules/semaphore.js";
 import type { Change, SlotContext } from "../extensions/reboots/rules/slots.js";
 import type { CommandContext } from "./command.js";
-import { badArguments, CliFailure, ExitCode } from "./failure.js";
+import { badArguments, cliError } from "./failure.js";
 import type { Session } from "./session.js";
 
 export const groupFlag: FlagSpec = textFlag(
@@ -57,8 +57,7 @@ export async function commitChange<Plan extends { readonly change: Change | unde
   try {
     return await changeStore(clusterStore(client), prefix, plan);
   } catch (error) {
-    if (error instanceof RebootDataError || error instanceof ConflictError)
-      throw new CliFailure(ExitCode.Error, error.message);
+    if (error instanceof RebootDataError || error instanceof ConflictError) throw cliError(error.message);
     throw error;
   }
 }
@@ -78,7 +77,7 @@ export function groupNamed(name: string, pairs: readonly Pair[]): Group {
   const group = readGroup(name || defaultGroup, pairs, undefined);
   if (group !== undefined) return group;
   const advice = shell`create it with: quorate reboot group set ${name} --slots 1`;
-  throw new CliFailure(ExitCode.Error, `there is no group ${JSON.stringify(name)}; ${advice}`);
+  throw cliError(`there is no group ${JSON.stringify(name)}; ${advice}`);
 }
 
 /** Returns the machine that the arguments name, or this one: by its id for Zincati, or for locksmith. */

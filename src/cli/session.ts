@@ -8,7 +8,7 @@ import { withoutCredentials } from "../base/text/shown-arguments.js";
 import { pause } from "../base/timers.js";
 import type { CallOptions, ConnectOptions, QuorateClient, TlsOptions } from "../client/index.js";
 import type { UserAndPassword } from "./ask-password.js";
-import { badArguments, CliFailure, ExitCode, failureText, isTemporary } from "./failure.js";
+import { badArguments, CliFailure, cliError, ExitCode, failureText, isTemporary } from "./failure.js";
 import { applyEnvironment, globalFlags } from "./global-flags.js";
 import type { CliHost } from "./host.js";
 import type { Printer } from "./printers/printer.js";
@@ -226,7 +226,7 @@ async function readEndpoints(flags: FlagValues, host: CliHost): Promise<readonly
   try {
     return await findEndpoints(endpointsOf(flags), host, silentLogger);
   } catch (error) {
-    throw new CliFailure(ExitCode.Error, (error as Error).message);
+    throw cliError((error as Error).message);
   }
 }
 

@@ -8,7 +8,7 @@ import { tryNativeCrc32c } from "../server/native-crc32c.js";
 import { EtcdFile } from "../storage/etcd/etcd-file.js";
 import { SnapshotError } from "../storage/etcd/snapshot-error.js";
 import type { CommandContext } from "./command.js";
-import { CliFailure, ExitCode } from "./failure.js";
+import { cliError } from "./failure.js";
 import type { Printable } from "./printers/printable.js";
 import { loadPrinter } from "./printers/printer.js";
 
@@ -24,7 +24,7 @@ export function refuseOwnDataDir(path: string): void {
     shell`  etcd --data-dir ${dataDir} --force-new-cluster`,
     "Then use that member, or take a snapshot of it with `etcdctl snapshot save`, and restore that.",
   ];
-  throw new CliFailure(ExitCode.Error, lines.join("\n"));
+  throw cliError(lines.join("\n"));
 }
 
 /** Calls `use` with the file and closes it. Errors: CliFailure. */
@@ -40,17 +40,14 @@ export async function withSnapshotFile<Result>(
   } catch (error) {
     // A directory can be opened, but not read.
     const { code, syscall } = error as NodeJS.ErrnoException;
-    throw new CliFailure(
-      ExitCode.Error,
-      `${code === "ENOENT" ? "stat" : syscall} ${path}: ${fileErrorText(error)}`,
-    );
+    throw cliError(`${code === "ENOENT" ? "stat" : syscall} ${path}: ${fileErrorText(error)}`);
   }
   try {
     return await use(file);
   } catch (error) {
-    if (error instanceof SnapshotError) throw new CliFailure(ExitCode.Error, error.message);
+    if (error instanceof SnapshotError) throw cliError(error.message);
     const isUnreadable = (error as NodeJS.ErrnoException).syscall === "read";
-    if (isUnreadable) throw new CliFailure(ExitCode.Error, `read ${path}: ${fileErrorText(error)}`);
+    if (isUnreadable) throw cliError(`read ${path}: ${fileErrorText(error)}`);
     throw error;
   } finally {
     file.close();

@@ -1,7 +1,7 @@
 /** Reads standard input completely, line by line, or by several readers one after the other. */
 import { bytesToLatin1, emptyBytes } from "../base/bytes.js";
 import { Utf8Converter } from "../base/text/given-text.js";
-import { CliFailure, ExitCode } from "./failure.js";
+import { cliError } from "./failure.js";
 
 /** Standard input for more than one reader: what the first one leaves is for the next. */
 export class StandardInput implements AsyncIterable<Uint8Array> {
@@ -28,10 +28,7 @@ export class StandardInput implements AsyncIterable<Uint8Array> {
       yield this.converter.end();
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ERR_ENCODING_INVALID_ENCODED_DATA") throw error;
-      throw new CliFailure(
-        ExitCode.Error,
-        "standard input has the byte-order mark of UTF-16, but is not UTF-16",
-      );
+      throw cliError("standard input has the byte-order mark of UTF-16, but is not UTF-16");
     }
   }
 

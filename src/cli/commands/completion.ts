@@ -2,7 +2,7 @@
 
 import type { CommandSpec } from "../command.js";
 import { completionScripts, type ShellName } from "../completion/scripts.js";
-import { CliFailure, ExitCode } from "../failure.js";
+import { cliError } from "../failure.js";
 import type { ProgramName } from "../host.js";
 
 const shells = Object.keys(completionScripts) as ShellName[];
@@ -33,10 +33,10 @@ export function completionCommand(program: ProgramName): CommandSpec {
 
 function shellIn(positional: readonly string[], program: ProgramName): ShellName {
   if (positional.length !== 1) {
-    throw new CliFailure(ExitCode.Error, `accepts 1 arg(s), received ${positional.length}`);
+    throw cliError(`accepts 1 arg(s), received ${positional.length}`);
   }
   const shell = shells.find((name) => name === positional[0]);
   if (shell !== undefined) return shell;
   const text = `invalid argument ${JSON.stringify(positional[0])} for "${program} completion"`;
-  throw new CliFailure(ExitCode.Error, `${text}: use ${shells.join(", ")}`);
+  throw cliError(`${text}: use ${shells.join(", ")}`);
 }

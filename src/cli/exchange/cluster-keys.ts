@@ -2,7 +2,7 @@
 import type { ExchangedPair } from "../../base/exchange/format.js";
 import type { QuorateClient } from "../../client/index.js";
 import type { RangeResponse } from "../../gen/etcdserver.js";
-import { CliFailure, ExitCode } from "../failure.js";
+import { cliError } from "../failure.js";
 import { boundedPages, callWithRetries, isCompacted } from "./calls.js";
 
 export interface ExportedKeys {
@@ -38,7 +38,7 @@ export async function clusterKeys(
     const page = await callWithRetries(() => client.kv.get(key, range));
     if (page.count === remaining && page.kvs.every(({ modRevision }) => modRevision <= revision)) return page;
     const text = `revision ${revision} was compacted during the export, and the keys have changed since. Export again, or from a snapshot`;
-    throw new CliFailure(ExitCode.Error, text);
+    throw cliError(text);
   };
   return {
     revision: Number(revision),

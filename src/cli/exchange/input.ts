@@ -5,7 +5,7 @@ import type { Reading } from "../../base/exchange/format.js";
 import { ExchangeReader, errorAt, type ReadPair } from "../../base/exchange/reader.js";
 import { fileErrorText } from "../../base/file-error.js";
 import { quoteBytes } from "../../base/go/format.js";
-import { CliFailure, ExitCode } from "../failure.js";
+import { CliFailure, cliError, ExitCode } from "../failure.js";
 import { gunzipIfCompressed } from "./gzip.js";
 import { SortedPairs } from "./sorted-pairs.js";
 import type { Spool } from "./spool.js";
@@ -42,7 +42,7 @@ export interface Source {
 /** Errors, also those of `parts`: CliFailure. */
 export async function openFile(path: string): Promise<Source> {
   const fail = (action: string, error: unknown): never => {
-    throw new CliFailure(ExitCode.Error, `${action} ${path}: ${fileErrorText(error)}`);
+    throw cliError(`${action} ${path}: ${fileErrorText(error)}`);
   };
   const file = await open(path).catch((error: unknown) => fail("open", error));
   const stats = await file.stat();

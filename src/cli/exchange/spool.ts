@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { deserialize, serialize } from "node:v8";
 import { fileErrorText } from "../../base/file-error.js";
 import { writeParts } from "../../storage/write-parts.js";
-import { CliFailure, ExitCode } from "../failure.js";
+import { type CliFailure, cliError } from "../failure.js";
 
 /** A usual import needs no file, and so works on a read-only file system. */
 const memoryBytesMax = 8 * 1024 * 1024;
@@ -72,7 +72,7 @@ export class Spool {
 
   private failure(reason: string): CliFailure {
     const text = `temporary file in ${this.directory}: ${reason}. Set TMPDIR to a directory with space for the keys and values`;
-    return new CliFailure(ExitCode.Error, text);
+    return cliError(text);
   }
 }
 

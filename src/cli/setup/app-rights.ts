@@ -7,7 +7,7 @@ import { isDnsName } from "../../client/recipes/service-address.js";
 import { type KeySelector, serviceFormats } from "../../client/recipes/service-formats.js";
 import { defaultFormats } from "../../client/recipes/services.js";
 import { type Permission, Permission_Type } from "../../gen/auth.js";
-import { CliFailure, ExitCode } from "../failure.js";
+import { cliError } from "../failure.js";
 
 /**
  * The service whose gRPC entries have this prefix: "shop" for "shop/" and "shop". Undefined if DNS could not have that name, or if another
@@ -51,21 +51,20 @@ export async function grantRights(
   const missing = wanted.filter((range) => !granted.some((one) => permits(one, range)));
   const others = granted.filter((one) => !wanted.some((range) => permits(one, range)));
   const otherRoles = user?.roles.filter((one) => one !== name) ?? [];
-  const refusal = (text: string) => new CliFailure(ExitCode.Error, text);
   if (others.length > 0 && (missing.length > 0 || !isKnown)) {
     const shown = others.map(({ key }) => JSON.stringify(bytesAsText(key))).join(", ");
-    throw refusal(
+    throw cliError(
       `the role ${name} has other permissions, for ${shown}. Choose another name, list all its prefixes with --prefix, ` +
         `or change the role with "quorate role grant-permission" and "revoke-permission"`,
     );
   }
   if (otherRoles.length > 0 && !isKnown)
-    throw refusal(
+    throw cliError(
       `the user ${name} has other roles: ${otherRoles.join(", ")}. Choose another name, or revoke them`,
     );
   const holders = role !== undefined && missing.length > 0 ? await otherHolders(auth, name, userName) : [];
   if (holders.length > 0)
-    throw refusal(
+    throw cliError(
       `the role ${name} would give its new rights to ${holders.join(", ")} too. Choose another name`,
     );
   const hasRole = user?.roles.includes(name) === true;

@@ -4,7 +4,7 @@
  */
 import type { Auth, QuorateClient } from "../../client/index.js";
 import type { CommandContext } from "../command.js";
-import { CliFailure, ExitCode, failureText } from "../failure.js";
+import { badArguments, cliError, failureText } from "../failure.js";
 import { ignoreAuthProblem } from "./app-rights.js";
 import { signerOf } from "./certificates.js";
 import { moveAway, save } from "./directory.js";
@@ -23,7 +23,7 @@ export function checkRevocable(draft: Draft, plan: Plan, app: string): void {
     signerOf(draft, "ca");
   } catch (error) {
     const remedy = `To end the key's rights without the CA, run "quorate user delete ${userOf(plan, app)}"`;
-    throw new CliFailure(ExitCode.Error, `nothing is revoked: ${failureText(error)}. ${remedy}`);
+    throw cliError(`nothing is revoked: ${failureText(error)}. ${remedy}`);
   }
 }
 
@@ -85,8 +85,7 @@ export async function usersOf(auth: Auth, plan: Plan, app: string): Promise<read
   const users = (await auth.userList()).users.filter((user) => appOf(user) === app);
   const unknown = users.find((user) => user !== app && !plan.users.get(app)?.includes(user));
   if (unknown === undefined) return users;
-  throw new CliFailure(
-    ExitCode.Error,
+  throw cliError(
     `${app} was revoked, and is ${unknown} now, which this copy of the directory lacks. ${staleAdvice}`,
   );
 }
@@ -114,11 +113,7 @@ export async function adoptApps({ auth }: QuorateClient, draft: Draft, plan: Pla
 /** Errors: CliFailure. */
 export function checkAppName(name: string): void {
   checkName("application", name);
-  if (name === "root")
-    throw new CliFailure(
-      ExitCode.BadArguments,
-      "an application cannot be called root, who may do everything",
-    );
+  if (name === "root") throw badArguments("an application cannot be called root, who may do everything");
 }
 
 function isAppName(name: string): boolean {

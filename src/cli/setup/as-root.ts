@@ -2,7 +2,7 @@
 import { pause } from "../../base/timers.js";
 import { connect, type QuorateClient, TlsError } from "../../client/index.js";
 import type { CommandContext } from "../command.js";
-import { CliFailure, ExitCode, failureText, isTemporary } from "../failure.js";
+import { cliError, failureText, isTemporary } from "../failure.js";
 import { expiryMs } from "./certificates.js";
 import type { Draft } from "./draft.js";
 import { rootPair } from "./layout.js";
@@ -39,10 +39,7 @@ export async function asRoot<Result>(
 ): Promise<Result> {
   for (const path of [rootPair, "ca"])
     if (expiryMs(draft, path) < Date.now())
-      throw new CliFailure(
-        ExitCode.Error,
-        `${draft.pathOf(path)}.crt has expired; run "quorate setup renew"`,
-      );
+      throw cliError(`${draft.pathOf(path)}.crt has expired; run "quorate setup renew"`);
   const callMs = flags.durationMs("command-timeout");
   const endMs = performance.now() + (flags.isGiven("command-timeout") ? callMs : patienceMs);
   const endpoints = flags.isGiven("endpoints") ? flags.list("endpoints") : endpointsOf(plan);

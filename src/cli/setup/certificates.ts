@@ -10,7 +10,7 @@ import {
   writeCertificate,
   writeRevocationList,
 } from "../../tls/write-certificate.js";
-import { CliFailure, ExitCode } from "../failure.js";
+import { cliError, orFail } from "../failure.js";
 import type { Draft } from "./draft.js";
 
 const dayMs = 24 * 3_600_000;
@@ -112,7 +112,7 @@ export function revocationListOf(serials: readonly string[], signer: Signer): st
 /** Errors: CliFailure. */
 export function signerOf(draft: Draft, ca: Ca): Signer {
   const files = [draft.read(`${ca}.crt`), draft.read(`${ca}.key`)] as const;
-  const { key } = orFailure(() => readKeyPair(...files));
+  const { key } = orFail(() => readKeyPair(...files), cliError);
   return { name: named(ownCaName(draft, ca)), privateKey: key, hash: "sha256" };
 }
 
@@ -120,35 +120,24 @@ export function signerOf(draft: Draft, ca: Ca): Signer {
 export function ownCaName(draft: Draft, ca: Ca): string {
   const name = commonNameOf(certificateOf(draft, ca)) ?? "";
   if (name.startsWith(`quorate ${ca} `)) return name;
-  throw new CliFailure(
-    ExitCode.Error,
-    `${draft.pathOf(ca)}.crt is not the CA that "quorate setup cluster" has made`,
-  );
+  throw cliError(`${draft.pathOf(ca)}.crt is not the CA that "quorate setup cluster" has made`);
 }
 
 /** Errors: CliFailure. */
 export function certificateOf(draft: Draft, path: string): X509Certificate {
   const file = draft.read(`${path}.crt`);
-  return orFailure(() => readCertificates(file)[0]!);
+  return orFail(() => readCertificates(file)[0]!, cliError);
 }
 
 /** Errors: CliFailure. */
 export function privateKeyOf(draft: Draft, path: string): KeyObject {
   const file = draft.read(`${path}.key`);
-  return orFailure(() => readPrivateKey(file));
+  return orFail(() => readPrivateKey(file), cliError);
 }
 
 /** Errors: CliFailure. */
 export function expiryMs(draft: Draft, path: string): number {
   return Date.parse(certificateOf(draft, path).validTo);
-}
-
-function orFailure<Value>(read: () => Value): Value {
-  try {
-    return read();
-  } catch (error) {
-    throw new CliFailure(ExitCode.Error, (error as Error).message);
-  }
 }
 
 export function named(value: string): Name {

@@ -7,7 +7,7 @@ import { escapeControls } from "../../base/text/printed-text.js";
 import type { Member, QuorateClient } from "../../client/index.js";
 import { retryWhileLeaderIsNew } from "../../client/services/member-steps.js";
 import type { CommandContext } from "../command.js";
-import { badArguments, CliFailure, ExitCode } from "../failure.js";
+import { badArguments, type CliFailure, cliError } from "../failure.js";
 import { addLearner, asRoot } from "./as-root.js";
 import { readPlan, save, saveHosts } from "./directory.js";
 import type { Draft } from "./draft.js";
@@ -135,10 +135,7 @@ export async function moveHost(
       (one) => one.status === "fulfilled" && one.value.leader !== 0n,
     );
     if (answering.length < quorumOf(members.filter(({ isLearner }) => !isLearner).length))
-      throw new CliFailure(
-        ExitCode.Error,
-        `without ${old.name}, the members that answer have no quorum; see "quorate why"`,
-      );
+      throw cliError(`without ${old.name}, the members that answer have no quorum; see "quorate why"`);
     await client.cluster.memberUpdate(member.ID, [urlOf(moved, "peer")]);
   });
   await saveHosts(context, draft, next, { keepsLeaving: true });
@@ -192,8 +189,7 @@ export async function revokeHosts(
   const members = await asRoot(context, { draft, plan }, (client) => membersOf(client, plan));
   const member = named.find((host) => memberAt(members, host) !== undefined);
   if (member !== undefined)
-    throw new CliFailure(
-      ExitCode.Error,
+    throw cliError(
       `${member.name} is still a member; wait until its successor votes, or stop it and run "quorate member remove ${member.name}"`,
     );
   const next = { ...plan, leaving: plan.leaving.filter((host) => !named.includes(host)) };
@@ -205,7 +201,7 @@ export async function revokeHosts(
       (name) => draft.read(`${folderOf(host)}/${name}`).bytes,
     );
     const objection = unreadRevocations(draft, settingIn(texts.join("\n"), "ETCD_PEER_CRL_FILE"));
-    if (objection !== undefined) throw new CliFailure(ExitCode.Error, objection);
+    if (objection !== undefined) throw cliError(objection);
   }
   await saveHosts(context, draft, next, { keepsLeaving: true });
   context.host.out(departureSteps(draft, next));
@@ -234,7 +230,7 @@ export function withHosts(draft: Draft, plan: Plan, hosts: readonly Host[]): Pla
 /** Errors: CliFailure. */
 export function readHosts(draft: Draft): Plan {
   const plan = readPlan(draft);
-  if (plan.isCompose) throw new CliFailure(ExitCode.Error, "a Compose project has only one host");
+  if (plan.isCompose) throw cliError("a Compose project has only one host");
   return plan;
 }
 
@@ -263,6 +259,6 @@ async function membersOf(client: QuorateClient, { hosts, leaving }: Plan): Promi
   const { members } = await client.cluster.memberList();
   const voters = members.filter(({ isLearner }) => !isLearner);
   const unknown = unknownMemberText(voters, [...hosts, ...leaving]);
-  if (unknown !== undefined) throw new CliFailure(ExitCode.Error, escapeControls(unknown));
+  if (unknown !== undefined) throw cliError(escapeControls(unknown));
   return members;
 }

@@ -4,7 +4,7 @@ import { escapeControls } from "../../base/text/printed-text.js";
 import type { QuorateClient } from "../../client/index.js";
 import type { CertificateReport } from "../../gen/quorate.js";
 import { readCertificates } from "../../tls/pem.js";
-import { CliFailure, ExitCode } from "../failure.js";
+import { cliError } from "../failure.js";
 import { certificateOf } from "./certificates.js";
 import type { Draft } from "./draft.js";
 import { unknownMemberText } from "./history.js";
@@ -14,7 +14,7 @@ import { folderOf, type Host, type Plan, rotationPhases, urlOf } from "./plan.js
 import { planFile, planText } from "./plan-file.js";
 import { rootPasswordOf } from "./secrets.js";
 
-const refusal = (text: string) => new CliFailure(ExitCode.Error, escapeControls(text, "\n"));
+const refusal = (text: string) => cliError(escapeControls(text, "\n"));
 
 /** Returns the plan of the next phase, or without a rotation. `isForced`: also while clients use the old CA. Errors: CliFailure, QuorateClientError. */
 export async function continueRotation(

@@ -4,7 +4,7 @@ import { basename } from "node:path";
 import { fileErrorText } from "../../base/file-error.js";
 import { makeDirectory, renameDurably } from "../../storage/directory.js";
 import type { CommandContext } from "../command.js";
-import { badArguments, CliFailure, ExitCode } from "../failure.js";
+import { badArguments, cliError } from "../failure.js";
 import { Draft } from "./draft.js";
 import { recordVersion, type Version } from "./history.js";
 import { addFolders } from "./layout.js";
@@ -22,15 +22,14 @@ export async function inDirectory(
   } catch (error) {
     const { syscall, path = "" } = error as NodeJS.ErrnoException;
     if (syscall === undefined) throw error;
-    throw new CliFailure(ExitCode.Error, `${`${syscall} ${path}`.trim()}: ${fileErrorText(error)}`);
+    throw cliError(`${`${syscall} ${path}`.trim()}: ${fileErrorText(error)}`);
   }
 }
 
 /** Errors: CliFailure. */
 export function readPlan(draft: Draft): Plan {
   if (!draft.has(planFile)) {
-    throw new CliFailure(
-      ExitCode.Error,
+    throw cliError(
       `${draft.pathOf(planFile)} does not exist. Name the directory that "quorate setup cluster" has written, with --dir. ` +
         "If the cluster was set up in another way, use the CA that has issued its certificates",
     );
@@ -39,7 +38,7 @@ export function readPlan(draft: Draft): Plan {
   try {
     return parsePlan(bytes.toString());
   } catch (error) {
-    throw new CliFailure(ExitCode.Error, `${name} is damaged: ${(error as Error).message}`);
+    throw cliError(`${name} is damaged: ${(error as Error).message}`);
   }
 }
 

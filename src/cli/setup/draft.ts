@@ -21,7 +21,7 @@ import { basename, dirname, join, relative, resolve } from "node:path";
 import { directoryMode, makeDirectory, renameDurably, syncDirectoryNow } from "../../storage/directory.js";
 import { replaceFileNow } from "../../storage/replace-file.js";
 import type { PemFile } from "../../tls/pem.js";
-import { CliFailure, ExitCode } from "../failure.js";
+import { cliError } from "../failure.js";
 
 export interface Owner {
   readonly uid: number;
@@ -62,11 +62,7 @@ export class Draft {
 
   private readExactly(path: string): PemFile {
     const name = this.pathOf(path);
-    if (!this.has(path))
-      throw new CliFailure(
-        ExitCode.Error,
-        `${name} is missing; bring it back from your copy of the directory`,
-      );
+    if (!this.has(path)) throw cliError(`${name} is missing; bring it back from your copy of the directory`);
     return {
       name,
       bytes: this.changes.get(path) ?? (path.startsWith("apps/") ? readUnlessLink(name) : readFileSync(name)),

@@ -7,7 +7,7 @@
  * The hosts' C is not among those, so the second admin is refused.
  */
 import { createHash, type X509Certificate } from "node:crypto";
-import { CliFailure, ExitCode } from "../failure.js";
+import { cliError } from "../failure.js";
 import { certificateOf } from "./certificates.js";
 import type { Draft } from "./draft.js";
 import { folderOf, type Host, memberAt, type Plan } from "./plan.js";
@@ -34,8 +34,7 @@ export function historyIn(name: string, text: string): readonly string[] {
   const lines = text.trim().split("\n");
   const odd = lines.findIndex((line) => !/^[\da-f]{64}$/.test(line));
   if (odd < 0) return lines;
-  throw new CliFailure(
-    ExitCode.Error,
+  throw cliError(
     `line ${odd + 1} of ${name} is damaged, perhaps by a merge; bring that file back from the current copy of the directory`,
   );
 }

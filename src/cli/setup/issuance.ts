@@ -12,7 +12,7 @@ import { assert } from "../../base/assert.js";
 import { commonNameOf } from "../../http2/tls/certificate-name.js";
 import { hasIssued } from "../../tls/certificate-chain.js";
 import { isForJsonLogin } from "../../tls/json-login.js";
-import { CliFailure, ExitCode } from "../failure.js";
+import { cliError } from "../failure.js";
 import { certificateOf, isOld, type Leaf, newKey, privateKeyOf, signerOf, signLeaf } from "./certificates.js";
 import type { Draft } from "./draft.js";
 import { appOf, type Plan, revokedUsersOf } from "./plan.js";
@@ -60,8 +60,7 @@ function renew(draft: Draft, leaf: Leaf, old: X509Certificate): void {
   const signer = signerOf(draft, leaf.ca);
   // The folder may belong to an application, which could otherwise choose its user.
   if (!hasIssued(certificateOf(draft, leaf.ca), old))
-    throw new CliFailure(
-      ExitCode.Error,
+    throw cliError(
       `${draft.pathOf(leaf.path)}.crt is not from ${draft.pathOf(leaf.ca)}.crt, so it is not renewed; delete it to get a new one`,
     );
   // A folder that was copied or renamed must not make its key that of another user, or give it another's mark.
@@ -79,8 +78,7 @@ export function replaceKey(draft: Draft, leaf: Leaf): void {
     draft.has(`${leaf.path}.crt`) &&
     !isOfApp(certificateOf(draft, leaf.path), leaf)
   )
-    throw new CliFailure(
-      ExitCode.Error,
+    throw cliError(
       `${draft.pathOf(leaf.path)}.crt is not that of ${appOf(leaf.commonName)}, so it gets no new key; move that folder away`,
     );
   draft.set(`${leaf.path}.key`, newKey());

@@ -1,7 +1,7 @@
 /** The files with variables that the admin edits. No command passes one on to the hosts before it has read it strictly. */
 import { toUtf8 } from "../../base/text/given-text.js";
 import { escapeControls } from "../../base/text/printed-text.js";
-import { CliFailure, ExitCode } from "../failure.js";
+import { cliError } from "../failure.js";
 import type { Draft } from "./draft.js";
 import { readEnvFile } from "./env-file.js";
 import { folderOf, type Plan } from "./plan.js";
@@ -27,7 +27,7 @@ function clean(draft: Draft, path: string): readonly string[] {
   // admin.env sources that one.
   const all = path === "bucket.env" ? [...faults, ...shellFaults] : faults;
   const sentence = (rest: string): string => escapeControls(`${name}: ${rest}`);
-  if (all.length > 0) throw new CliFailure(ExitCode.Error, all.map(sentence).join("\n"));
+  if (all.length > 0) throw cliError(all.map(sentence).join("\n"));
   draft.set(path, Buffer.from(text, "latin1"));
   return [...given.matchAll(exportWord)].map(([, variable]) =>
     sentence(`${variable} loses the word "export", for which systemd would drop it`),

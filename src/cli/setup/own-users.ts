@@ -1,6 +1,6 @@
 /** A standby has the users of its primary. It refuses to change them, or with --standby-forward changes them there. */
 import type { QuorateClient } from "../../client/index.js";
-import { CliFailure, ExitCode } from "../failure.js";
+import { cliError } from "../failure.js";
 
 /** False for a standby, and for a former primary. */
 export async function hasOwnUsers({ standby }: QuorateClient): Promise<boolean> {
@@ -10,5 +10,5 @@ export async function hasOwnUsers({ standby }: QuorateClient): Promise<boolean> 
 /** `remedy`: what to do at the primary. Errors: CliFailure. */
 export async function requireOwnUsers(client: QuorateClient, remedy: string): Promise<void> {
   if (await hasOwnUsers(client)) return;
-  throw new CliFailure(ExitCode.Error, `this cluster is a standby, and has its primary's users; ${remedy}`);
+  throw cliError(`this cluster is a standby, and has its primary's users; ${remedy}`);
 }

@@ -6,7 +6,7 @@ import { isIP, isIPv6 } from "node:net";
 import { isDnsName } from "../../client/recipes/service-address.js";
 import { parseS3Url } from "../../extensions/backups/storage/s3/s3-url.js";
 import { parseServerUrl } from "../../server/flags/urls.js";
-import { badArguments } from "../failure.js";
+import { badArguments, orFail } from "../failure.js";
 
 export interface Host {
   /** The name of the host's member. */
@@ -184,9 +184,5 @@ export function checkPlan(plan: Plan): void {
 
 /** Errors: CliFailure. */
 export function checkBucket(url: string): void {
-  try {
-    parseS3Url(url);
-  } catch (error) {
-    throw badArguments((error as Error).message);
-  }
+  orFail(() => parseS3Url(url), badArguments);
 }

@@ -7,7 +7,7 @@ import { escapeControls } from "../../base/text/printed-text.js";
 import { parseRevocationLists } from "../../server/tls/revocation-list.js";
 import { readCertificates } from "../../tls/pem.js";
 import type { CommandContext } from "../command.js";
-import { badArguments, CliFailure, ExitCode } from "../failure.js";
+import { badArguments, cliError, orFail } from "../failure.js";
 import { textsIn } from "./apply/host-report.js";
 import { HostError } from "./apply/session.js";
 import { asHostError, withSessions } from "./apply/sessions.js";
@@ -35,7 +35,7 @@ interface FetchedFiles {
   readonly files: ReadonlyMap<string, string>;
 }
 
-const failure = (text: string) => new CliFailure(ExitCode.Error, escapeControls(text, "\n"));
+const failure = (text: string) => cliError(escapeControls(text, "\n"));
 
 export async function recover(context: CommandContext, draft: Draft): Promise<Plan> {
   if (context.positional.length === 0) throw badArguments("name the addresses of all hosts");
@@ -178,11 +178,8 @@ function absentHosts(all: readonly FetchedFiles[], named: readonly string[]): re
 /** The CAs that all hosts trust. In each phase of an interrupted rotation, those have issued the certificates in use. */
 function sharedBundle(all: readonly FetchedFiles[], name: string): string {
   const [first, ...others] = all.map(({ host, files }) => {
-    try {
-      return readCertificates({ name: `${host.address}: ${name}`, bytes: Buffer.from(files.get(name)!) });
-    } catch (error) {
-      throw failure((error as Error).message);
-    }
+    const file = { name: `${host.address}: ${name}`, bytes: Buffer.from(files.get(name)!) };
+    return orFail(() => readCertificates(file), failure);
   });
   const shared = first!.filter(({ publicKey }) =>
     others.every((bundle) => bundle.some((ca) => ca.publicKey.equals(publicKey))),

@@ -8,7 +8,7 @@ import { assert } from "../../base/assert.js";
 import { commonNameOf, isValidForHost } from "../../http2/tls/certificate-name.js";
 import { parseRevocationLists } from "../../server/tls/revocation-list.js";
 import { hasIssued } from "../../tls/certificate-chain.js";
-import { CliFailure, ExitCode } from "../failure.js";
+import { CliFailure, cliError } from "../failure.js";
 import { cas, certificateOf, type Leaf, named, newKey, revocationListOf, signerOf } from "./certificates.js";
 import type { Draft } from "./draft.js";
 import { folderOf, type Host, type Plan } from "./plan.js";
@@ -119,7 +119,7 @@ function append(draft: Draft, list: string): void {
   const { name, bytes } = draft.read(revocationFile);
   // Members would read only the new list.
   if (!bytes.includes("-----BEGIN X509 CRL-----"))
-    throw new CliFailure(ExitCode.Error, `${name} is not in PEM; convert it with "openssl crl -inform DER"`);
+    throw cliError(`${name} is not in PEM; convert it with "openssl crl -inform DER"`);
   draft.set(revocationFile, `${bytes.toString().trimEnd()}\n${list}`);
 }
 
@@ -129,8 +129,7 @@ function revokedIn(draft: Draft): ReadonlyMap<bigint, unknown> {
   try {
     return parseRevocationLists(bytes).revokers;
   } catch (error) {
-    throw new CliFailure(
-      ExitCode.Error,
+    throw cliError(
       `${name}: ${(error as Error).message}; replace it with its copy from the folder of a host`,
     );
   }

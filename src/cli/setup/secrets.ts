@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { newBackupKey } from "../../extensions/backups/storage/encryption/new-key.js";
 import { type RootSecret, rootSecretIn } from "../../extensions/root-password/password-file.js";
 import { hashAtOnce, loadBcrypt } from "../../server/password-hasher.js";
-import { CliFailure, ExitCode, failureText } from "../failure.js";
+import { cliError, failureText } from "../failure.js";
 import type { Draft } from "./draft.js";
 import { recipientsFile } from "./settings.js";
 
@@ -26,7 +26,7 @@ function secretIn(draft: Draft, path: string): RootSecret {
       path === passwordFile
         ? "Write root's password there, or delete the file to keep it elsewhere"
         : rewriteAdvice;
-    throw new CliFailure(ExitCode.Error, `${failureText(error)}. ${remedy}`);
+    throw cliError(`${failureText(error)}. ${remedy}`);
   }
 }
 
@@ -36,8 +36,7 @@ const rewriteAdvice = `Delete it, and write root's password into ${passwordFile}
 export function rootPasswordOf(draft: Draft): string {
   const secret = secretIn(draft, passwordFile);
   if ("password" in secret) return secret.password;
-  throw new CliFailure(
-    ExitCode.Error,
+  throw cliError(
     `${draft.pathOf(passwordFile)} has only a hash; write the password there, so that root gets it`,
   );
 }
@@ -53,8 +52,7 @@ export function passwordHashOf(draft: Draft, copy: string): Buffer {
   if ("hash" in secret) {
     // 0.7.0 has made this of an empty file.
     if (source === passwordFile || !compareSync("", secret.hash)) return draft.read(source).bytes;
-    throw new CliFailure(
-      ExitCode.Error,
+    throw cliError(
       `${draft.pathOf(source)} is the hash of the empty password. ${rewriteAdvice}, and set it with "quorate user passwd root"`,
     );
   }

@@ -1,6 +1,6 @@
 /** Compares the data of members before one of them leaves. */
 import { GrpcCode, type HashKVResponse, isClientError } from "../../client/index.js";
-import { CliFailure, ExitCode } from "../failure.js";
+import { cliError } from "../failure.js";
 import type { Session } from "../session.js";
 import type { SurveyedMember } from "./survey.js";
 
@@ -38,8 +38,7 @@ export async function differingHash(
   }
   if (hashes.every(({ hash }) => hash === hashes[0]!.hash)) return undefined;
   const names = members.map(({ name }) => name).join(", ");
-  throw new CliFailure(
-    ExitCode.Error,
+  throw cliError(
     `the data of ${names} differs at revision ${revision}. Remove no member; look at "endpoint hashkv --cluster"`,
   );
 }

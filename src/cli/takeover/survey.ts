@@ -7,7 +7,7 @@ import {
   type Member,
   type QuorateClient,
 } from "../../client/index.js";
-import { CliFailure, ExitCode, failureText, isTemporary } from "../failure.js";
+import { cliError, failureText, isTemporary } from "../failure.js";
 import type { Session } from "../session.js";
 
 export interface SurveyedMember
@@ -56,7 +56,7 @@ export async function surveyCluster(session: Session, endpoints: readonly string
   } catch (error) {
     if (!(error instanceof AuthError) || !refusals.includes(error.problem)) throw error;
     const advice = "the cluster has users, so log in as an administrator with --user";
-    throw new CliFailure(ExitCode.Error, `${failureText(error)}: ${advice}`);
+    throw cliError(`${failureText(error)}: ${advice}`);
   }
 }
 

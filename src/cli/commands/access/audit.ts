@@ -11,7 +11,7 @@ import { argumentBytes } from "../../../base/text/argument-bytes.js";
 import type { AuditLine, KeysText, KeyText } from "../../../extensions/audit/line.js";
 import { type AuditQuery, AuditSearch } from "../../../extensions/audit/search.js";
 import type { CommandContext, CommandSpec } from "../../command.js";
-import { badArguments, CliFailure, ExitCode } from "../../failure.js";
+import { badArguments, cliError } from "../../failure.js";
 
 const description = `Prints who changed a key, and when, from the files of the audit log (quorate server --audit-log).
 A member logs the calls that it served, so give the files of all members.
@@ -147,7 +147,7 @@ async function* readAuditLog(path: string, sinceMs: number): AsyncGenerator<stri
     try {
       yield* textLines(file);
     } catch (error) {
-      throw new CliFailure(ExitCode.Error, `open ${file}: ${fileErrorText(error)}`);
+      throw cliError(`open ${file}: ${fileErrorText(error)}`);
     }
   }
 }
@@ -170,7 +170,7 @@ async function filesOf(path: string, sinceMs: number): Promise<readonly string[]
   const rotated = await rotatedFiles(path, { withCompressed: false }).catch((error) => {
     // Opening the file reports a wrong path.
     if (error.code === "ENOENT") return [];
-    throw new CliFailure(ExitCode.Error, `list the older files of ${path}: ${fileErrorText(error)}`);
+    throw cliError(`list the older files of ${path}: ${fileErrorText(error)}`);
   });
   return [...rotated.filter(({ stamp }) => stamp >= oldest).map((file) => file.path), path];
 }

@@ -5,7 +5,7 @@ import type { FlagValues } from "../../../base/flags/flag-values.js";
 import type { NewUserOptions } from "../../../client/index.js";
 import { givenPassword, newPassword, splitUser } from "../../ask-password.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../../command.js";
-import { badArguments } from "../../failure.js";
+import { badArguments, twoArguments } from "../../failure.js";
 import type { CliHost } from "../../host.js";
 import { changeAuth, nameOf } from "./auth-change.js";
 
@@ -101,10 +101,8 @@ const grantRoleCommand: Subcommand = {
   use: "grant-role <user name> <role name>",
   summary: "Grants a role to a user",
   async run(context) {
-    const [user, role] = context.positional;
-    if (user === undefined || role === undefined || context.positional.length !== 2) {
-      throw badArguments("user grant command requires user name and role name as its argument");
-    }
+    const usage = "user grant command requires user name and role name as its argument";
+    const [user, role] = twoArguments(context.positional, usage);
     await changeAuth(context, `Role ${role} is granted to user ${user}`, (auth) =>
       auth.userGrantRole(user, role),
     );
@@ -115,10 +113,8 @@ const revokeRoleCommand: Subcommand = {
   use: "revoke-role <user name> <role name>",
   summary: "Revokes a role from a user",
   async run(context) {
-    const [user, role] = context.positional;
-    if (user === undefined || role === undefined || context.positional.length !== 2) {
-      throw badArguments("user revoke-role requires user name and role name as its argument");
-    }
+    const usage = "user revoke-role requires user name and role name as its argument";
+    const [user, role] = twoArguments(context.positional, usage);
     await changeAuth(context, `Role ${role} is revoked from user ${user}`, (auth) =>
       auth.userRevokeRole(user, role),
     );

@@ -7,7 +7,7 @@ import type { RestorePoint, RoughInterval } from "../../../extensions/backups/ro
 import { isDatedAhead } from "../../../extensions/backups/storage/backup-files.js";
 import { backupThread } from "../../../extensions/backups/storage/thread/backup-thread.js";
 import { type CommandContext, type CommandSpec, type Subcommand, subcommands } from "../../command.js";
-import { badArguments, CliFailure, ExitCode, onlyArgument } from "../../failure.js";
+import { badArguments, cliError, onlyArgument } from "../../failure.js";
 import { loggerOf } from "../../global-flags.js";
 import type { Rows } from "../../printers/printable.js";
 import { loadPrinter } from "../../printers/printer.js";
@@ -30,7 +30,7 @@ $ quorate backup list s3://bucket/prefix`,
     const location = onlyArgument(context.positional, "backup list requires one directory or URL");
     const print = await printerOf(context);
     const all = await listRestorable(location, Date.now()).catch(throwBackupFailure);
-    if (all.length === 0) throw failure(`${location} has no backup that can be restored`);
+    if (all.length === 0) throw cliError(`${location} has no backup that can be restored`);
     const header = ["backups", "from", "revision", "to", "revision", "note"];
     print({ header, rows: all.flatMap(rowsOf) }, { series: all.map(dataOf) });
   },
@@ -70,12 +70,12 @@ $ quorate backup verify s3://bucket/prefix --backup-identity-file key.txt`,
     const state = await found.restore(scratch.flags).catch(throwBackupFailure);
     const { verified } = state;
     const restored = `revision ${state.revision} of ${pointOf(state).time} was restored`;
-    if (found.warning !== undefined) throw failure(`only ${restored}: ${found.warning}`);
+    if (found.warning !== undefined) throw cliError(`only ${restored}: ${found.warning}`);
     if (verified === undefined)
-      throw failure(`${restored}, but the cluster has recorded no hash since its last snapshot`);
+      throw cliError(`${restored}, but the cluster has recorded no hash since its last snapshot`);
     const isAhead = isDatedAhead(state.timeMs, Date.now());
     if (ageMsMax > 0 && (isAhead || startedMs - state.timeMs > ageMsMax))
-      throw failure(`${restored}, but ${ageTexts[isAhead ? "ahead" : "old"]}`);
+      throw cliError(`${restored}, but ${ageTexts[isAhead ? "ahead" : "old"]}`);
     const header = ["restored to", "revision", "verified hash", "at revision"];
     const row = [...cellsOf(state), String(verified.hash), String(verified.hashRevision)];
     print({ header, rows: [row] }, { ...pointOf(state), ...verified });
@@ -132,8 +132,4 @@ function cellsOf(point: RestorePoint): readonly string[] {
 async function printerOf({ host, flags }: CommandContext): Promise<(rows: Rows, data: object) => void> {
   const printer = await loadPrinter(flags.text("write-out"), false, (text) => host.out(text));
   return (rows, data) => printer.print({ kind: "rows", ...rows, data });
-}
-
-function failure(text: string): CliFailure {
-  return new CliFailure(ExitCode.Error, text);
 }

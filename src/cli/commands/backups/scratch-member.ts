@@ -11,7 +11,7 @@ import { isRestoreFailure } from "../../../extensions/backups/restore.js";
 import { BucketError } from "../../../extensions/backups/storage/s3/bucket-error.js";
 import type { RestoreFlags } from "../../../server/data-dir/restore-member.js";
 import { isDiskFull } from "../../../storage/write-with-reserve.js";
-import { CliFailure, ExitCode } from "../../failure.js";
+import { type CliFailure, cliError, ExitCode } from "../../failure.js";
 
 export class ScratchMember implements Disposable {
   private dataDir: string | undefined;
@@ -68,13 +68,10 @@ export class ScratchMember implements Disposable {
 export function throwBackupFailure(error: unknown): never {
   // A bucket has quotas too.
   if (isDiskFull(error) && !(error instanceof BucketError)) throw unusable("it is full");
-  throw isRestoreFailure(error) ? new CliFailure(ExitCode.Error, error.message) : error;
+  throw isRestoreFailure(error) ? cliError(error.message) : error;
 }
 
 function unusable(reason: string): CliFailure {
   const advice = "Set TMPDIR to a directory with free space for twice the size of the store";
-  return new CliFailure(
-    ExitCode.Error,
-    `cannot restore into the temporary directory ${tmpdir()}: ${reason}. ${advice}`,
-  );
+  return cliError(`cannot restore into the temporary directory ${tmpdir()}: ${reason}. ${advice}`);
 }

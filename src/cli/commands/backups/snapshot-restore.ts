@@ -13,7 +13,7 @@ import {
 } from "../../../server/data-dir/restore-member.js";
 import { dataDirOf, separateWalDirOf } from "../../../server/flags/data-dir-flag.js";
 import type { CommandSpec } from "../../command.js";
-import { badArguments, CliFailure, ExitCode, onlyArgument } from "../../failure.js";
+import { badArguments, cliError, onlyArgument } from "../../failure.js";
 import { log, loggerOf } from "../../global-flags.js";
 import { refuseOwnDataDir, withSnapshotFile } from "../../snapshot-file.js";
 import { restoreChoicesOf, restoreFlags } from "./restore-flags.js";
@@ -26,8 +26,7 @@ const unarchivedWritesMax = 1e9;
 /** A bump that reuses revisions would hide the restore from etcd's clients, and let fencing tokens fall. */
 function checkBump(bump: number, restored: Revision, highest: Revision): void {
   if (bump === 0 || restored + bump > highest) return;
-  throw new CliFailure(
-    ExitCode.Error,
+  throw cliError(
     `--bump-revision ${bump} is too small: the restored state has revision ${restored}, and the backups reach revision ${highest}, ` +
       `so clients would keep stale data. Restore all members with --bump-revision ${highest - restored + unarchivedWritesMax}`,
   );
@@ -106,7 +105,7 @@ export const snapshotRestoreCommand: CommandSpec = {
         cluster = await withSnapshotFile(path, (file) => restoreMember(file, member));
       else throw badArguments("--to-revision and --to-time need the directory of --backup-dir, not a file");
     } catch (error) {
-      throw isRestoreFailure(error) ? new CliFailure(ExitCode.Error, error.message) : error;
+      throw isRestoreFailure(error) ? cliError(error.message) : error;
     }
     for (const { id, peerUrls } of cluster.members) {
       log(host, "info", "added member", {

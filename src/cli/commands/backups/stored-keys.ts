@@ -18,7 +18,7 @@ import { processLoop } from "../../../loop/process-loop.js";
 import { withClosedStore } from "../../../server/data-dir/closed-store.js";
 import { type RestoreFlags, restoreMember } from "../../../server/data-dir/restore-member.js";
 import { nodeClock } from "../../../server/process/node-clock.js";
-import { badArguments, CliFailure, ExitCode } from "../../failure.js";
+import { badArguments, cliError } from "../../failure.js";
 import { log, loggerOf } from "../../global-flags.js";
 import type { CliHost } from "../../host.js";
 import { withSnapshotFile } from "../../snapshot-file.js";
@@ -90,8 +90,7 @@ function checkRevision(
   { revision, compactedRevision, gaps }: MvccStore,
   location: string,
 ): void {
-  const missing = (reason: string) =>
-    new CliFailure(ExitCode.Error, `revision ${asked} is not in ${location}: ${reason}`);
+  const missing = (reason: string) => cliError(`revision ${asked} is not in ${location}: ${reason}`);
   if (asked > revision || asked < compactedRevision)
     throw missing(`it has the revisions ${Math.max(1, compactedRevision)} to ${revision}`);
   const gap = gaps.around(asked);

@@ -15,7 +15,7 @@ import type { QuorateClient, TlsOptions } from "../../../client/index.js";
 import type { SocketAddress } from "../../../http2/server/server-contract.js";
 import { singleRequest } from "../../../http2/tls/client-tls.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../../command.js";
-import { CliExit, CliFailure, ExitCode, failureText } from "../../failure.js";
+import { CliExit, CliFailure, cliError, ExitCode, failureText } from "../../failure.js";
 import type { CliHost } from "../../host.js";
 import { Progress } from "../../progress.js";
 import { readTls, type Session } from "../../session.js";
@@ -215,7 +215,7 @@ Other clients notice the load.`,
         return await readMemberMemory(session.endpoints[0]!, await readTls(flags), session.answerMs());
       } catch (error) {
         const text = `Could not read process_resident_memory_bytes ${when} the put operations`;
-        throw new CliFailure(ExitCode.Error, `${text}: ${(error as Error).message}`);
+        throw cliError(`${text}: ${(error as Error).message}`);
       }
     };
     const before = await readMemory("before");

@@ -7,7 +7,7 @@ import { requiredFlag } from "../../../base/flags/flag-spec.js";
 import { silentLogger } from "../../../base/logger.js";
 import { defragmentClosedStore } from "../../../server/data-dir/closed-store.js";
 import type { CommandSpec } from "../../command.js";
-import { CliFailure, ExitCode } from "../../failure.js";
+import { cliError } from "../../failure.js";
 import { loggerOf } from "../../global-flags.js";
 
 export const defragDataCommand: CommandSpec = {
@@ -25,7 +25,7 @@ export const defragDataCommand: CommandSpec = {
       const isExpected = error instanceof StoreError || error instanceof RefusalError || "syscall" in error;
       if (!isExpected) throw error;
       const text = `Failed to defragment etcd data[${dataDir}] (${error.message})`;
-      throw new CliFailure(ExitCode.Error, text);
+      throw cliError(text);
     }
   },
 };

@@ -6,7 +6,7 @@ import { formatDurationMs } from "../../../base/go/values.js";
 import { refusingRole } from "../../../client/errors.js";
 import { AlarmType, GrpcCode, isClientError } from "../../../client/index.js";
 import { type CommandContext, type CommandSpec, type Subcommand, subcommands } from "../../command.js";
-import { CliExit, CliFailure, ExitCode, failureText } from "../../failure.js";
+import { CliExit, CliFailure, cliError, ExitCode, failureText } from "../../failure.js";
 import type { EndpointHash, EndpointHealth, EndpointStatus } from "../../printers/printable.js";
 import type { Session } from "../../session.js";
 
@@ -27,7 +27,7 @@ export async function chosenEndpoints(context: CommandContext): Promise<readonly
     return members.flatMap((member) => member.clientURLs);
   } catch (error) {
     const text = `failed to fetch endpoints from etcd cluster member list: ${failureText(error)}`;
-    throw error instanceof CliFailure ? error : new CliFailure(ExitCode.Error, text);
+    throw error instanceof CliFailure ? error : cliError(text);
   }
 }
 
@@ -49,7 +49,7 @@ const endpointHealthCommand: Subcommand = {
         context.host.error(`${endpoint} is unhealthy: failed to commit proposal: ${error}\n`);
       }
     }
-    if (failed.length > 0) throw new CliFailure(ExitCode.Error, "unhealthy cluster");
+    if (failed.length > 0) throw cliError("unhealthy cluster");
   },
 };
 
@@ -140,7 +140,7 @@ const endpointHashKvCommand: Subcommand = {
       }
     }
     session.printer.print({ kind: "endpointHashKv", items });
-    if (lastFailure !== undefined) throw new CliFailure(ExitCode.Error, lastFailure);
+    if (lastFailure !== undefined) throw cliError(lastFailure);
   },
 };
 

@@ -2,7 +2,7 @@
 import { intFlag } from "../../../base/flags/flag-spec.js";
 import { snapshotHash } from "../../../storage/etcd/snapshot-hash.js";
 import type { CommandSpec } from "../../command.js";
-import { CliFailure, ExitCode } from "../../failure.js";
+import { cliError } from "../../failure.js";
 import { printFromFile } from "../../snapshot-file.js";
 
 export const hashKvCommand: CommandSpec = {
@@ -12,7 +12,7 @@ export const hashKvCommand: CommandSpec = {
     const { positional, flags } = context;
     const [path] = positional;
     if (path === undefined || positional.length !== 1) {
-      throw new CliFailure(ExitCode.Error, `accepts 1 arg(s), received ${positional.length}`);
+      throw cliError(`accepts 1 arg(s), received ${positional.length}`);
     }
     const revision = flags.number("rev");
     await printFromFile(context, path, (file) => ({

@@ -11,7 +11,7 @@ import {
   successorName,
 } from "../../../client/services/member-steps.js";
 import { type CommandSpec, isSerializable, type Subcommand, subcommands } from "../../command.js";
-import { badArguments, CliFailure, ExitCode } from "../../failure.js";
+import { badArguments, cliError } from "../../failure.js";
 import type { CliHost } from "../../host.js";
 import { Progress } from "../../progress.js";
 import type { Session } from "../../session.js";
@@ -73,7 +73,7 @@ function readName(positional: readonly string[]): string {
 function checkPeerUrls(list: string): void {
   for (const url of list.split(",")) {
     const problem = peerUrlProblem(url);
-    if (problem !== undefined) throw new CliFailure(ExitCode.Error, problem);
+    if (problem !== undefined) throw cliError(problem);
   }
 }
 
@@ -169,7 +169,7 @@ async function untilRebuilt(id: bigint, { client, session, host }: MemberCommand
     const members = await listedMembers(client, session);
     if (members === undefined) continue;
     const member = members.find(({ ID }) => ID === id);
-    if (member === undefined) throw new CliFailure(ExitCode.Error, `${name} was removed`);
+    if (member === undefined) throw cliError(`${name} was removed`);
     if (!member.isLearner) break;
     if (member.name !== "") {
       if (own === undefined) say("has started, and receives the data.");
@@ -195,7 +195,7 @@ async function checkNotForeign(id: bigint, client: QuorateClient, session: Sessi
   const status = await client.maintenance.status(session.startClock()()).catch(() => undefined);
   for (const { kind } of status?.troubles ?? [])
     if (kind?.$case === "foreign" && kind.value.member === id.toString(16))
-      throw new CliFailure(ExitCode.Error, `${kind.value.text}. ${kind.value.advice}`);
+      throw cliError(`${kind.value.text}. ${kind.value.advice}`);
 }
 
 async function showReceived(

@@ -9,7 +9,7 @@ import { etcdVersion } from "../../../base/etcd/version.js";
 import { fileErrorText } from "../../../base/file-error.js";
 import { requiredFlag, switchFlag } from "../../../base/flags/flag-spec.js";
 import type { CommandSpec } from "../../command.js";
-import { badArguments, CliFailure, ExitCode } from "../../failure.js";
+import { badArguments, type CliFailure, cliError } from "../../failure.js";
 import { log } from "../../global-flags.js";
 
 /** The first version whose data etcd can migrate. */
@@ -43,7 +43,7 @@ itself are left alone: they need the etcdutl of etcd.`,
 };
 
 function failed(reason: string): CliFailure {
-  return new CliFailure(ExitCode.Error, `cannot create migration plan: ${reason}`);
+  return cliError(`cannot create migration plan: ${reason}`);
 }
 
 function parseVersion(text: string): { readonly major: number; readonly minor: number } {
@@ -67,18 +67,18 @@ function parseVersion(text: string): { readonly major: number; readonly minor: n
 function checkDataDir(dataDir: string): void {
   if (statSync(dataDir, { throwIfNoEntry: false })?.isFile() === true) {
     const advice = "a snapshot is not migrated, but restored into a new directory";
-    throw new CliFailure(ExitCode.Error, `${dataDir} is a file and not a data directory: ${advice}`);
+    throw cliError(`${dataDir} is a file and not a data directory: ${advice}`);
   }
   const database = join(dataDir, "member", "snap", "db");
   const store = join(dataDir, "member", "store");
   // Beside a store, it is what an etcd has left that was started here by mistake.
   if (existsSync(database) && !existsSync(store)) {
     const advice = "migrate it with the etcdutl of etcd, or restore a snapshot of it with this program";
-    throw new CliFailure(ExitCode.Error, `${database} is a database of etcd itself: ${advice}`);
+    throw cliError(`${database} is a database of etcd itself: ${advice}`);
   }
   try {
     statSync(store);
   } catch (error) {
-    throw new CliFailure(ExitCode.Error, `stat ${store}: ${fileErrorText(error)}`);
+    throw cliError(`stat ${store}: ${fileErrorText(error)}`);
   }
 }

@@ -1,7 +1,7 @@
 /** The commands of `setup` for the days after the first: they change the directory, and `apply` takes that to the hosts. */
 import { intFlag, listFlag, switchFlag, textFlag } from "../../../base/flags/flag-spec.js";
 import type { CommandContext, Subcommand } from "../../command.js";
-import { badArguments, CliFailure, ExitCode, failureText, onlyArgument } from "../../failure.js";
+import { badArguments, cliError, failureText, onlyArgument, twoArguments } from "../../failure.js";
 import {
   checkAppName,
   checkRevocable,
@@ -70,9 +70,10 @@ const moveHostCommand: Subcommand = {
   description: `Run it when the host has its new address. The other members must have a quorum. For another machine, use replace-host.`,
   run: (context) =>
     inDirectory(context, (draft) => {
-      const [old, moved, ...rest] = context.positional;
-      if (old === undefined || moved === undefined || rest.length > 0)
-        throw badArguments("setup move-host needs the host and its new address");
+      const [old, moved] = twoArguments(
+        context.positional,
+        "setup move-host needs the host and its new address",
+      );
       return moveHost(context, draft, old, moved);
     }),
 };
@@ -118,8 +119,7 @@ The new key is in apps/<name>. To withdraw the application, give it to nobody.`,
       await save(draft, context);
       await asRoot(context, { draft, plan }, (client) => replaceUsers(client, plan)).catch(
         (error: unknown) => {
-          throw new CliFailure(
-            ExitCode.Error,
+          throw cliError(
             `the old key still has its rights: ${failureText(error)}. Repeat this command, or run apply`,
           );
         },

@@ -2,7 +2,7 @@
 import { listFlag, switchFlag, textFlag } from "../../../base/flags/flag-spec.js";
 import { isNotUtf8 } from "../../../base/text/argument-bytes.js";
 import { type CommandContext, type CommandSpec, type Subcommand, subcommands } from "../../command.js";
-import { badArguments, CliFailure, ExitCode, onlyArgument } from "../../failure.js";
+import { badArguments, cliError, onlyArgument, twoArguments } from "../../failure.js";
 import { grantRights, keysOf } from "../../setup/app-rights.js";
 import { checkAppName, hasHadCertificate, replaceUsers, revoke, usersOf } from "../../setup/app-users.js";
 import { asRoot } from "../../setup/as-root.js";
@@ -93,14 +93,10 @@ function wantedPlan({ flags, positional }: CommandContext): Plan {
 /** The plan of the directory, if it is the wanted one or only lacks its backups. */
 function samePlan(draft: Draft, wanted: Plan): Plan {
   if (!draft.has(planFile))
-    throw new CliFailure(
-      ExitCode.Error,
-      `${draft.directory} is not empty, and has no ${planFile}; choose another --dir`,
-    );
+    throw cliError(`${draft.directory} is not empty, and has no ${planFile}; choose another --dir`);
   const plan = readPlan(draft);
   if (argumentsOf({ ...plan, backups: plan.backups ?? wanted.backups }) === argumentsOf(wanted)) return plan;
-  throw new CliFailure(
-    ExitCode.Error,
+  throw cliError(
     `${draft.directory} has a cluster with other arguments: ${argumentsOf(plan)}. ` +
       'Change its hosts with "quorate setup add-host", "replace-host", "move-host" or "remove-host". If all are lost, use ' +
       '"quorate setup restore". For a new cluster, choose another --dir',
@@ -219,9 +215,8 @@ const replaceHostCommand: Subcommand = {
 it gets the vote of the old member, which may be down.`,
   run: (context) =>
     inDirectory(context, (draft) => {
-      const [old, added, ...rest] = context.positional;
-      if (old === undefined || added === undefined || rest.length > 0)
-        throw badArguments("setup replace-host needs the old host and the address of the new one");
+      const usage = "setup replace-host needs the old host and the address of the new one";
+      const [old, added] = twoArguments(context.positional, usage);
       return replaceHost(context, draft, old, added);
     }),
 };

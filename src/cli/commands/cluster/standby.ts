@@ -4,7 +4,7 @@ import { bytesText } from "../../../base/text/quantities.js";
 import { writesAfter } from "../../../core/timelines/timelines.js";
 import type { StandbyStatusResponse } from "../../../gen/quorate.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../../command.js";
-import { badArguments, CliFailure, ExitCode, failureText } from "../../failure.js";
+import { badArguments, cliError, failureText } from "../../failure.js";
 
 const statusCommand: Subcommand = {
   use: "status",
@@ -26,7 +26,7 @@ $ quorate standby status --endpoints=http://10.1.0.1:2379`,
       ),
     );
     if (shown.every(({ role }) => role === unknown.role))
-      throw new CliFailure(ExitCode.Error, shown.map(({ problem }) => problem).join("; "));
+      throw cliError(shown.map(({ problem }) => problem).join("; "));
     session.printer.print({
       kind: "rows",
       header: [

@@ -7,7 +7,7 @@ import { bytesText } from "../../../base/text/quantities.js";
 import { pause } from "../../../base/timers.js";
 import { readPeerUrls } from "../../../core/membership/change.js";
 import type { CommandSpec } from "../../command.js";
-import { badArguments, CliFailure, ExitCode, failureText, isTemporary } from "../../failure.js";
+import { badArguments, cliError, failureText, isTemporary } from "../../failure.js";
 import type { CliHost } from "../../host.js";
 import type { Session } from "../../session.js";
 import { differingHash } from "../../takeover/hashes.js";
@@ -57,8 +57,7 @@ A new member can reuse the host and peer URL of an old one. The old one then lea
     const survey = await surveyCluster(session, session.endpoints);
     host.out(describe(survey));
     const reasons = reasonsAgainst(survey, plan, { waitsForComers: !isCheck });
-    if (reasons.length > 0)
-      throw new CliFailure(ExitCode.Error, ["the cluster cannot be migrated now:", ...reasons].join("\n  "));
+    if (reasons.length > 0) throw cliError(["the cluster cannot be migrated now:", ...reasons].join("\n  "));
     const { isBack, etcdRelease } = plan;
     if (isCheck && isBack && etcdRelease === undefined) host.out(releaseAdvice(survey));
     if (isCheck) host.out("Nothing blocks a migration.\n");

@@ -12,7 +12,7 @@ import { automaticChanges } from "../../../diagnosis/membership.js";
 import { problemsOf } from "../../../diagnosis/problems.js";
 import { readCertificates } from "../../../tls/pem.js";
 import type { CommandContext, CommandSpec } from "../../command.js";
-import { badArguments, CliExit, CliFailure, ExitCode, failureText } from "../../failure.js";
+import { badArguments, CliExit, CliFailure, cliError, ExitCode, failureText } from "../../failure.js";
 import type { Session } from "../../session.js";
 import { plainTable, problemText } from "../../top/plain-table.js";
 import { showTop } from "../../top/show.js";
@@ -76,7 +76,7 @@ It exits with status 1 if it has found a problem, and with 0 if it has only advi
     const interrupted = host.untilInterrupted();
     const found = await untilDone(interrupted, (signal) => diagnose(session, signal)).catch((error) => {
       if (interrupted.aborted) throw new CliExit(ExitCode.Interrupted);
-      throw error instanceof CliFailure ? error : new CliFailure(ExitCode.Error, failureText(error));
+      throw error instanceof CliFailure ? error : cliError(failureText(error));
     });
     const problems = found.problems.map(escaped);
     const advice = [...firstRenewalNotes(found.members), ...checklistAdvice(found.members)].map(escaped);
@@ -194,6 +194,6 @@ async function printTables(
       await wait(repeatMs);
     }
   } catch (error) {
-    if (!interrupted.aborted) throw new CliFailure(ExitCode.Error, failureText(error));
+    if (!interrupted.aborted) throw cliError(failureText(error));
   }
 }

@@ -6,9 +6,9 @@ import { AuthError, type KeyValue, type QuorateClient, type ResponseHeader } fro
 import { Election, openSession, RecipeError } from "../../../client/recipes/index.js";
 import type { CommandContext, CommandSpec } from "../../command.js";
 import { untilAborted } from "../../command.js";
-import { badArguments, CliFailure, ExitCode } from "../../failure.js";
+import { badArguments, CliFailure, cliError } from "../../failure.js";
 
-const sessionExpired = (): CliFailure => new CliFailure(ExitCode.Error, "elect: session expired");
+const sessionExpired = (): CliFailure => cliError("elect: session expired");
 
 export const electCommand: CommandSpec = {
   use: "elect <election-name> [proposal]",
@@ -46,9 +46,7 @@ async function observe(
     if (signal.aborted) return;
     // etcdctl logs in before it observes.
     const isLogin = error instanceof AuthError && error.problem !== "permission-denied";
-    throw isLogin || error instanceof CliFailure
-      ? error
-      : new CliFailure(ExitCode.Error, "elect: observer lost");
+    throw isLogin || error instanceof CliFailure ? error : cliError("elect: observer lost");
   }
 }
 
@@ -76,7 +74,7 @@ async function campaign(
     if (leadership.lost.aborted) throw sessionExpired();
   } catch (error) {
     if (signal.aborted && !(error instanceof CliFailure)) {
-      throw new CliFailure(ExitCode.Error, "context canceled");
+      throw cliError("context canceled");
     }
     throw error instanceof RecipeError ? sessionExpired() : error;
   } finally {

@@ -11,7 +11,7 @@ import {
   subcommands,
   untilAborted,
 } from "../../command.js";
-import { badArguments, CliFailure, ExitCode, failureText, onlyArgument } from "../../failure.js";
+import { badArguments, CliFailure, cliError, ExitCode, failureText, onlyArgument } from "../../failure.js";
 import type { Printable } from "../../printers/printable.js";
 
 /** Errors: CliFailure. */
@@ -36,7 +36,7 @@ async function printAnswer(
   } catch (error) {
     if (error instanceof CliFailure) throw error;
     if (failure === undefined) throw new CliFailure(ExitCode.BadConnection, failureText(error));
-    throw new CliFailure(ExitCode.Error, `${failure} (${failureText(error)})`);
+    throw cliError(`${failure} (${failureText(error)})`);
   }
 }
 

@@ -10,9 +10,7 @@ import {
 } from "../../../client/recipes/index.js";
 import type { CommandContext, CommandSpec } from "../../command.js";
 import { untilAborted } from "../../command.js";
-import { badArguments, CliExit, CliFailure, ExitCode } from "../../failure.js";
-
-const failed = (text: string): CliFailure => new CliFailure(ExitCode.Error, text);
+import { badArguments, CliExit, CliFailure, cliError, ExitCode } from "../../failure.js";
 
 export const lockCommand: CommandSpec = {
   use: "lock <lockname> [exec-command arg1 arg2 ...]",
@@ -52,8 +50,8 @@ async function acquire(session: LockSession, name: string, signal: AbortSignal):
   try {
     return await new Mutex(session, name).lock({ signal });
   } catch (error) {
-    if (signal.aborted) throw failed("context canceled");
-    throw error instanceof RecipeError ? failed("mutex: session is expired") : error;
+    if (signal.aborted) throw cliError("context canceled");
+    throw error instanceof RecipeError ? cliError("mutex: session is expired") : error;
   }
 }
 
@@ -64,7 +62,7 @@ async function runLocked(
 ): Promise<void> {
   const { lost } = held;
   const lossText = (): string => `the lock was lost: ${lost.reason.message}`;
-  if (lost.aborted) throw failed(lossText());
+  if (lost.aborted) throw cliError(lossText());
   const key = Buffer.from(held.key).toString();
   const variables = { ETCD_LOCK_KEY: key, ETCD_LOCK_REV: String(held.header.revision) };
   const running = host.execute(command, variables, lost);
@@ -81,9 +79,9 @@ async function runLocked(
 async function holdLock(context: CommandContext, held: HeldLock, interrupted: AbortSignal): Promise<void> {
   const session = await context.session();
   const response = await session.client().kv.get(held.key, { signal: interrupted });
-  if (response.kvs.length === 0) throw failed("lock lost on init");
+  if (response.kvs.length === 0) throw cliError("lock lost on init");
   session.printer.print({ kind: "get", response, valueOnly: false });
   await untilAborted(interrupted, held.lost);
   await held[Symbol.asyncDispose]();
-  if (held.lost.aborted) throw failed("session expired");
+  if (held.lost.aborted) throw cliError("session expired");
 }

@@ -16,7 +16,7 @@ import { readIdentity } from "../../../extensions/reboots/rules/identity.js";
 import { changeLocksmith, readLocksmith } from "../../../extensions/reboots/rules/locksmith.js";
 import { airlockFolder, locksmithPrefix } from "../../../extensions/reboots/rules/semaphore.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../../command.js";
-import { badArguments, CliFailure, ExitCode } from "../../failure.js";
+import { badArguments, cliError } from "../../failure.js";
 import {
   clusterStore,
   commitChange,
@@ -112,7 +112,7 @@ const deleteCommand: Subcommand = {
       const group = groupNamed(name, pairs);
       const { semaphore } = group;
       if (semaphore.holders.length > 0)
-        throw new CliFailure(ExitCode.Error, `machines hold slots: ${semaphore.holders.join(", ")}`);
+        throw cliError(`machines hold slots: ${semaphore.holders.join(", ")}`);
       return { change: deleteGroup(group) };
     });
     await client.kv.delete(airlockFolder(name), { prefix: true });

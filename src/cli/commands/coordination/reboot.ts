@@ -32,7 +32,7 @@ import {
 } from "../../../extensions/reboots/rules/slots.js";
 import { type MachineStatus, machinesOf } from "../../../extensions/reboots/rules/status.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../../command.js";
-import { badArguments, CliFailure, ExitCode, failureText, isTemporary } from "../../failure.js";
+import { badArguments, CliFailure, cliError, ExitCode, failureText, isTemporary } from "../../failure.js";
 import {
   clusterStore,
   commitChange,
@@ -78,7 +78,7 @@ is 1 and the reason is printed. A machine that has a slot may ask again.`,
         return { refusal: { reason: "no answer", text: failureText(error) } };
       });
       if (refusal === undefined) break;
-      if (interrupted === undefined) throw new CliFailure(ExitCode.Error, escapeControls(refusal.text));
+      if (interrupted === undefined) throw cliError(escapeControls(refusal.text));
       if (refusal.reason !== shown) host.error(`${id} waits: ${escapeControls(refusal.text)}\n`);
       shown = refusal.reason;
       await pause(askMs, interrupted);
@@ -191,7 +191,7 @@ time that its group allows; "reboot unlock" frees its slot.`,
     });
     const damaged = [...problems, ...locksmith.problems];
     for (const problem of damaged) host.error(`${escapeControls(problem)}\n`);
-    if (damaged.length > 0) throw new CliFailure(ExitCode.Error, "some groups cannot be read");
+    if (damaged.length > 0) throw cliError("some groups cannot be read");
   },
 };
 

@@ -20,7 +20,14 @@ import {
   subcommands,
   untilAborted,
 } from "../../command.js";
-import { badArguments, CliFailure, ExitCode, failureText, isTemporary, onlyArgument } from "../../failure.js";
+import {
+  badArguments,
+  cliError,
+  failureText,
+  isTemporary,
+  onlyArgument,
+  twoArguments,
+} from "../../failure.js";
 
 /** Runs `act` with the services that the flags describe. Errors of the recipe become bad arguments. */
 async function withServices(
@@ -63,10 +70,8 @@ returns with the connection. The store may start later than this command.`,
   reportsLogIn: true,
   async run(context) {
     const { flags, host, positional } = context;
-    const [name, address] = positional;
-    if (name === undefined || address === undefined || positional.length > 2) {
-      throw badArguments("service register command needs 2 arguments, the name and host:port");
-    }
+    const usage = "service register command needs 2 arguments, the name and host:port";
+    const [name, address] = twoArguments(positional, usage);
     const check = readCheck(flags);
     const interrupted = host.untilInterrupted();
     const options: RegisterOptions = {
@@ -153,7 +158,7 @@ const serviceResolveCommand: Subcommand = {
     await withServices(context, async (services) => {
       const instances = await services.resolve(name, session.startClock()());
       if (instances.length === 0) {
-        throw new CliFailure(ExitCode.Error, `service ${JSON.stringify(name)} has no address`);
+        throw cliError(`service ${JSON.stringify(name)} has no address`);
       }
       session.printer.print({ kind: "service", service: { name, instances } });
     });

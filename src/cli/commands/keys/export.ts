@@ -15,7 +15,7 @@ import { messageBytes } from "../../exchange/calls.js";
 import { clusterKeys, type ExportedKeys } from "../../exchange/cluster-keys.js";
 import { formatOfName } from "../../exchange/file-name.js";
 import { gzipParts } from "../../exchange/gzip.js";
-import { badArguments, CliFailure, ExitCode, onlyArgument } from "../../failure.js";
+import { badArguments, CliFailure, cliError, ExitCode, onlyArgument } from "../../failure.js";
 import type { CliHost } from "../../host.js";
 import { Progress } from "../../progress.js";
 import { restoreChoicesOf, restoreFlags } from "../backups/restore-flags.js";
@@ -109,8 +109,7 @@ async function* chunksOf(
       done += pairs.length;
       onProgress(done);
     }
-    if (done !== keys.count)
-      throw new CliFailure(ExitCode.Error, `the prefix has ${keys.count} keys, but ${done} were read`);
+    if (done !== keys.count) throw cliError(`the prefix has ${keys.count} keys, but ${done} were read`);
   }
   for await (const text of exportText(format, prefix, counted())) yield utf8Bytes(text);
 }
@@ -170,7 +169,7 @@ async function save(
     await replaceFile(path, untilSignal(), { like: existing, unfinished });
   } catch (error) {
     if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
-    throw new CliFailure(ExitCode.Error, `write ${path}: ${fileErrorText(error)}`);
+    throw cliError(`write ${path}: ${fileErrorText(error)}`);
   } finally {
     process.off("exit", removePart);
   }

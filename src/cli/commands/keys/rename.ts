@@ -18,7 +18,7 @@ import {
   type TxnBuilder,
 } from "../../../client/index.js";
 import type { CommandSpec } from "../../command.js";
-import { badArguments, CliFailure, ExitCode, isTooLarge, isTooManyOperations } from "../../failure.js";
+import { badArguments, type CliFailure, cliError, isTooLarge, isTooManyOperations } from "../../failure.js";
 import { Progress } from "../../progress.js";
 import { QuotaGuard } from "../../quota-guard.js";
 
@@ -199,7 +199,7 @@ class Rename {
     const { count } = await this.client.kv.get(name, { countOnly: true });
     if (count === 0n) return;
     const text = `${printableName(key)} and ${printableName(name)} both exist, and nothing is overwritten: delete one of them`;
-    throw new CliFailure(ExitCode.Error, text);
+    throw cliError(text);
   }
 
   private async move(kvs: readonly KeyValue[]): Promise<void> {
@@ -221,10 +221,7 @@ class Rename {
     const times = (this.changes.get(printableName(key)) ?? 0) + 1;
     this.changes.set(printableName(key), times);
     if (times < changesMax) return;
-    throw new CliFailure(
-      ExitCode.Error,
-      `${printableName(key)} changes all the time: stop the clients that write it`,
-    );
+    throw cliError(`${printableName(key)} changes all the time: stop the clients that write it`);
   }
 
   /** Builds the transaction that renames `kvs`. With the comparison "<", it has no effect. */
@@ -261,5 +258,5 @@ class Rename {
 function tooLarge(kvs: readonly KeyValue[]): CliFailure {
   const names = kvs.map(({ key, value }) => `${printableName(key)} (${value.length} bytes)`).join(", ");
   const text = `cannot move ${names}: the value and both names do not fit into one request. Raise --max-request-bytes, or copy and delete such keys yourself`;
-  return new CliFailure(ExitCode.Error, text);
+  return cliError(text);
 }

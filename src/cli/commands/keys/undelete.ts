@@ -5,7 +5,7 @@ import { printableName } from "../../../base/go/format.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
 import { compare, GrpcCode, isClientError, put } from "../../../client/index.js";
 import type { CommandSpec } from "../../command.js";
-import { CliFailure, ExitCode, onlyArgument } from "../../failure.js";
+import { type CliFailure, cliError, onlyArgument } from "../../failure.js";
 
 export const undeleteCommand: CommandSpec = {
   use: "undelete <key>",
@@ -16,8 +16,7 @@ that had a lease, such as a lock, because that key would never expire.`,
     const session = await open();
     const client = session.client();
     const clock = session.startClock();
-    const refuse = (reason: string): CliFailure =>
-      new CliFailure(ExitCode.Error, `${printableName(key)} ${reason}`);
+    const refuse = (reason: string): CliFailure => cliError(`${printableName(key)} ${reason}`);
     // The member that answers has every change now, which the list does not wait for.
     const { count } = await client.kv.get(key, { ...clock(), countOnly: true });
     if (count > 0n) throw refuse("exists");

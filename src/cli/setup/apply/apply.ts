@@ -1,7 +1,7 @@
 /** `setup apply`: looks at all hosts, takes the next step, and repeats that until they agree with the directory. */
 import { readFileSync } from "node:fs";
 import type { CommandContext } from "../../command.js";
-import { badArguments, CliFailure, ExitCode } from "../../failure.js";
+import { badArguments, cliError } from "../../failure.js";
 import { oldClients } from "../continue-rotation.js";
 import { readPlan, saveRecorded } from "../directory.js";
 import type { Draft } from "../draft.js";
@@ -20,10 +20,7 @@ export async function apply(context: CommandContext, draft: Draft): Promise<void
   const { flags, host } = context;
   const plan = readPlan(draft);
   if (plan.isCompose)
-    throw new CliFailure(
-      ExitCode.Error,
-      'the members of a Compose project read the directory itself; use "docker compose up"',
-    );
+    throw cliError('the members of a Compose project read the directory itself; use "docker compose up"');
   if (plan.rotation === undefined && flags.bool("now"))
     host.error(
       'Warning: --now has no effect, because no rotation is under way; "quorate setup rotate" begins one\n',
@@ -37,7 +34,7 @@ export async function apply(context: CommandContext, draft: Draft): Promise<void
     const seen = await site.look();
     host.out(`Plan:\n${planText(site.wanted, seen)}`);
     const first = nextStep(site.wanted, seen);
-    if (first.kind === "refuse") throw new CliFailure(ExitCode.Error, first.reason);
+    if (first.kind === "refuse") throw cliError(first.reason);
     if (flags.bool("dry-run")) return;
     // The hosts get no key that is not on this disk.
     await saveRecorded(draft, context);

@@ -2,7 +2,7 @@
 import { escapeControls } from "../../../base/text/printed-text.js";
 import { pause } from "../../../base/timers.js";
 import type { CommandContext } from "../../command.js";
-import { CliFailure, ExitCode, failureText, isTemporary } from "../../failure.js";
+import { CliFailure, cliError, ExitCode, failureText, isTemporary } from "../../failure.js";
 import type { Host } from "../plan.js";
 import { nameOf, planText, stepText } from "./describe.js";
 import { nextStep } from "./next-step.js";
@@ -71,8 +71,7 @@ export class Run {
         if (interrupted.aborted)
           throw new CliFailure(ExitCode.Interrupted, "interrupted; to resume, run it again");
         const states = planText(site.wanted, await site.look());
-        throw new CliFailure(
-          ExitCode.Error,
+        throw cliError(
           `${escapeControls(failureText(error), "\n")}\nThe hosts now:\n${states}Remove the cause, and run it again`,
         );
       }

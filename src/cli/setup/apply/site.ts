@@ -2,7 +2,7 @@
 import { escapeControls } from "../../../base/text/printed-text.js";
 import type { QuorateClient } from "../../../client/index.js";
 import type { CommandContext } from "../../command.js";
-import { CliFailure, ExitCode, failureText } from "../../failure.js";
+import { cliError, failureText } from "../../failure.js";
 import { adoptApps, replaceUsers } from "../app-users.js";
 import { addLearner, connectAsRoot } from "../as-root.js";
 import { continueRotation, setRootPassword } from "../continue-rotation.js";
@@ -202,8 +202,7 @@ export function checkFolders(draft: Draft, { hosts }: Plan): void {
   for (const folder of hosts.map(folderOf)) {
     const odd = draft.filesIn(folder).find((name) => !/^\w[\w.-]*$/.test(name));
     if (odd !== undefined)
-      throw new CliFailure(
-        ExitCode.Error,
+      throw cliError(
         `${escapeControls(draft.pathOf(`${folder}/${odd}`))} is not installed under that name; rename or remove it`,
       );
   }
