@@ -1,5 +1,6 @@
 /** The definition of a command and its context. */
 
+import { onAbort } from "../base/async/on-abort.js";
 import type { FlagSpec } from "../base/flags/flag-spec.js";
 import type { FlagValues } from "../base/flags/flag-values.js";
 import { CliFailure, ExitCode } from "./failure.js";
@@ -66,10 +67,7 @@ export function subcommands(...specs: readonly Subcommand[]): readonly CommandEn
 
 export function untilAborted(...signals: readonly AbortSignal[]): Promise<void> {
   return new Promise((resolve) => {
-    for (const signal of signals) {
-      if (signal.aborted) resolve();
-      else signal.addEventListener("abort", () => resolve(), { once: true });
-    }
+    for (const signal of signals) onAbort(signal, resolve);
   });
 }
 

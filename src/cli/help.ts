@@ -47,8 +47,6 @@ function childrenText(children: readonly CommandEntry[], grouped: boolean): stri
   if (!grouped) return `\n\nAvailable Commands:${lines(sorted)}`;
   // In the order of the root command.
   return [...new Set(children.map(({ group }) => group))]
-    .map((group) => ({ group, entries: sorted.filter((entry) => entry.group === group) }))
-    .filter(({ entries }) => entries.length > 0)
-    .map(({ group, entries }) => `\n\n${group}${lines(entries)}`)
+    .map((group) => `\n\n${group}${lines(sorted.filter((entry) => entry.group === group))}`)
     .join("");
 }

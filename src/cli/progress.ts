@@ -1,6 +1,5 @@
 /** A progress bar on standard error, if that is a terminal. */
 
-import { performance } from "node:perf_hooks";
 import { bytesText } from "../base/text/quantities.js";
 import type { CliHost } from "./host.js";
 

@@ -7,7 +7,7 @@ import { escapeControls } from "../base/text/printed-text.js";
 import { QuorateClientError } from "../client/errors.js";
 import type { CommandContext } from "./command.js";
 import { rootCommand } from "./commands/index.js";
-import { CliExit, CliFailure, clientErrorText, ExitCode } from "./failure.js";
+import { CliExit, CliFailure, ExitCode, failureText } from "./failure.js";
 import { allFlags, type CommandPath, findCommand, unknownCommandText } from "./find-command.js";
 import type { CliHost } from "./host.js";
 import type { Session } from "./session.js";
@@ -105,15 +105,9 @@ async function runCommand(path: CommandPath, parsed: ParsedArguments, host: CliH
 
 function reportFailure(error: unknown, host: CliHost): ExitCode {
   if (error instanceof CliExit) return error.exitCode;
-  if (error instanceof CliFailure) {
-    host.error(`Error: ${error.message}\n`);
-    return error.exitCode;
-  }
-  if (error instanceof QuorateClientError) {
-    host.error(`Error: ${clientErrorText(error)}\n`);
-    return ExitCode.Error;
-  }
-  throw error;
+  if (!(error instanceof CliFailure || error instanceof QuorateClientError)) throw error;
+  host.error(`Error: ${failureText(error)}\n`);
+  return error instanceof CliFailure ? error.exitCode : ExitCode.Error;
 }
 
 function rawArguments(path: CommandPath): ParsedArguments {

@@ -1,14 +1,15 @@
 /** `-w fields`: prints one `"Name" : value` per line. */
 
 import { hexId, quoteBytes, quoteText } from "../../base/go/format.js";
+import { AlarmType, type KeyValue, PermissionType, type ResponseHeader } from "../../client/index.js";
 import {
-  AlarmType,
-  type KeyValue,
-  PermissionType,
-  type ResponseHeader,
-  type ResponseOp,
-} from "../../client/index.js";
-import type { EndpointHash, EndpointHealth, EndpointStatus, Printable, Render } from "./printable.js";
+  answersOf,
+  type EndpointHash,
+  type EndpointHealth,
+  type EndpointStatus,
+  type Printable,
+  type Render,
+} from "./printable.js";
 
 export const renderFields: Render = (item, hex) => linesOf(item, hex)?.join("");
 
@@ -36,7 +37,7 @@ function ownLines(item: Printable, hex: boolean): string[] | undefined {
       const { succeeded, responses } = item.response;
       return [
         field("Succeeded", succeeded),
-        ...responses.flatMap((operation) => operationLines(operation, hex)),
+        ...responses.flatMap(answersOf).flatMap((answer) => linesOf(answer, hex) ?? []),
       ];
     }
     case "memberList":
@@ -136,21 +137,6 @@ function pairLines(prefix: "" | "Prev", kv: KeyValue | undefined, hex: boolean):
     field(`${prefix}Value`, quoteBytes(kv.value)),
     field(`${prefix}Lease`, leaseText(kv.lease, hex)),
   ];
-}
-
-function operationLines({ response }: ResponseOp, hex: boolean): string[] {
-  switch (response?.$case) {
-    case "responseRange":
-      return linesOf({ kind: "get", response: response.value, valueOnly: false }, hex) ?? [];
-    case "responsePut":
-      return linesOf({ kind: "put", response: response.value }, hex) ?? [];
-    case "responseDeleteRange":
-      return linesOf({ kind: "del", response: response.value }, hex) ?? [];
-    case "responseTxn":
-    case undefined:
-      // Cannot happen: the command line has no syntax for nested transactions.
-      return [];
-  }
 }
 
 function healthLines(item: EndpointHealth): string[] {

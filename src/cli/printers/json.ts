@@ -33,6 +33,7 @@ const kvShape = shape("key", "create_revision", "mod_revision", "version", "valu
 const rangeShape = shape(header, ["kvs", kvShape], "more", "count");
 const putShape = shape(header, ["prev_kv", kvShape]);
 const deleteShape = shape(header, "deleted", ["prev_kvs", kvShape]);
+const eventShape = shape("type", ["kv", kvShape], ["prev_kv", kvShape]);
 const memberShape = shape("ID", "name", "peerURLs", "clientURLs", "isLearner");
 const memberListShape = shape(header, ["members", memberShape]);
 const memberAddShape = shape(header, ["member", memberShape], ["members", memberShape]);
@@ -70,21 +71,16 @@ function hexIds(json: string): string {
 
 /** Yields the JSON in chunks, because a string holds at most 512 MB and a store can be larger. */
 function* rangeJson(response: RangeResponse): Generator<string> {
-  const fieldsOf = (shape: Shape): string => message(response, shape).slice(1, -1);
-  const start = fieldsOf(rangeShape.slice(0, 1));
-  const end = fieldsOf(rangeShape.slice(2));
-  let text = `{${start}`;
+  if (response.kvs.length === 0) return yield `${message(response, rangeShape)}\n`;
+  let text = `{${[...fieldsOf(response, rangeShape.slice(0, 1)), '"kvs":['].join(",")}`;
   for (const [at, kv] of response.kvs.entries()) {
     if (at > 0) text += ",";
-    else text += start === "" ? '"kvs":[' : ',"kvs":[';
     text += message(kv, kvShape);
     if (text.length < pieceCharacters) continue;
     yield text;
     text = "";
   }
-  if (response.kvs.length > 0) text += "]";
-  const isFirst = start === "" && response.kvs.length === 0;
-  yield `${text}${end === "" || isFirst ? "" : ","}${end}}\n`;
+  yield `${[`${text}]`, ...fieldsOf(response, rangeShape.slice(2))].join(",")}}\n`;
 }
 
 function jsonOf(item: Exclude<Printable, { readonly kind: "get" }>, hex: boolean): string {
@@ -163,11 +159,10 @@ function jsonOf(item: Exclude<Printable, { readonly kind: "get" }>, hex: boolean
       const { header, ID, TTL, error } = item.response;
       return withHeaderFields(header, [`"ID":${ID}`, `"TTL":${TTL}`, `"Error":${jsonText(error)}`]);
     }
-    case "leaseKeepAlive":
-      return withHeaderFields(item.response.header, [
-        `"ID":${item.response.ID}`,
-        `"TTL":${item.response.TTL}`,
-      ]);
+    case "leaseKeepAlive": {
+      const { header, ID, TTL } = item.response;
+      return withHeaderFields(header, [`"ID":${ID}`, `"TTL":${TTL}`]);
+    }
     case "leaseTimeToLive": {
       const { header, ID, TTL, grantedTTL, keys } = item.response;
       const own = [`"id":${ID}`, `"ttl":${TTL}`, `"granted-ttl":${grantedTTL}`];
@@ -190,8 +185,7 @@ function list<Item>(items: readonly Item[], render: (item: Item) => string): str
  * types.
  */
 function withHeaderFields(header: ResponseHeader | undefined, own: readonly string[]): string {
-  const shared = header === undefined ? "" : message(header, headerShape).slice(1, -1);
-  return `{${[...(shared === "" ? [] : [shared]), ...own].join(",")}}`;
+  return object([...fieldsOf(header ?? {}, headerShape), ...own]);
 }
 
 function base64Text(bytes: Uint8Array): string {
@@ -199,31 +193,35 @@ function base64Text(bytes: Uint8Array): string {
 }
 
 function watchJson({ header, events, compactRevision, canceled, cancelReason }: WatchAnswer): string {
-  const fields = [
+  return object([
     `"Header":${header === undefined ? "null" : message(header, headerShape)}`,
     `"Events":${list(events, eventJson)}`,
     `"CompactRevision":${compactRevision}`,
     `"Canceled":${canceled}`,
     '"Created":false',
     `"CancelReason":${jsonText(cancelReason)}`,
-  ];
-  return `{${fields.join(",")}}`;
+  ]);
 }
 
-function eventJson({ type, kv, prevKv }: WatchEvent): string {
-  const fields = type === "delete" ? ['"type":1'] : [];
-  fields.push(`"kv":${message(kv, kvShape)}`);
-  if (prevKv !== undefined) fields.push(`"prev_kv":${message(prevKv, kvShape)}`);
+function eventJson(event: WatchEvent): string {
+  return message({ ...event, type: event.type === "delete" ? 1 : 0 }, eventShape);
+}
+
+function object(fields: readonly string[]): string {
   return `{${fields.join(",")}}`;
 }
 
 function message(source: object, shape: Shape): string {
+  return object(fieldsOf(source, shape));
+}
+
+function fieldsOf(source: object, shape: Shape): string[] {
   const fields: string[] = [];
   for (const [name, property, inner] of shape) {
     const text = valueText((source as Readonly<Record<string, unknown>>)[property], inner);
     if (text !== undefined) fields.push(`"${name}":${text}`);
   }
-  return `{${fields.join(",")}}`;
+  return fields;
 }
 
 /** Returns undefined for a value that is omitted. */
@@ -241,20 +239,13 @@ function valueText(value: unknown, shape: Shape | undefined): string | undefined
 }
 
 function txnJson(response: TxnResponse): string {
-  const fields: string[] = [];
-  if (response.header !== undefined) fields.push(`"header":${message(response.header, headerShape)}`);
-  if (response.succeeded) fields.push('"succeeded":true');
-  if (response.responses.length > 0) {
-    fields.push(`"responses":[${response.responses.map(operationJson).join(",")}]`);
-  }
-  return `{${fields.join(",")}}`;
+  const fields = fieldsOf(response, shape(header, "succeeded"));
+  const answers = response.responses.map((operation) => `{"Response":{${answerJson(operation)}}}`);
+  if (answers.length > 0) fields.push(`"responses":[${answers.join(",")}]`);
+  return object(fields);
 }
 
-function operationJson({ response }: ResponseOp): string {
-  return `{"Response":{${answerJson(response)}}}`;
-}
-
-function answerJson(response: ResponseOp["response"]): string {
+function answerJson({ response }: ResponseOp): string {
   switch (response?.$case) {
     case "responseRange":
       return `"response_range":${message(response.value, rangeShape)}`;
@@ -280,12 +271,10 @@ function hexMembersJson(
 
 function hexHeaderJson(header: ResponseHeader | undefined): string {
   if (header === undefined) return "null";
-  const rest = message(header, headerShape.slice(2)).slice(1, -1);
-  const ids = `"cluster_id":"${hexId(header.clusterId)}","member_id":"${hexId(header.memberId)}"`;
-  return `{${ids}${rest === "" ? "" : `,${rest}`}}`;
+  const ids = [`"cluster_id":"${hexId(header.clusterId)}"`, `"member_id":"${hexId(header.memberId)}"`];
+  return object([...ids, ...fieldsOf(header, headerShape.slice(2))]);
 }
 
 function hexMemberJson(member: Member): string {
-  const rest = message(member, memberShape.slice(1)).slice(1, -1);
-  return `{"ID":"${hexId(member.ID)}"${rest === "" ? "" : `,${rest}`}}`;
+  return object([`"ID":"${hexId(member.ID)}"`, ...fieldsOf(member, memberShape.slice(1))]);
 }

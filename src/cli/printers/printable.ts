@@ -27,6 +27,7 @@ import type {
   PutResponse,
   RangeResponse,
   ResponseHeader,
+  ResponseOp,
   StatusResponse,
   TxnResponse,
   WatchEvent,
@@ -128,6 +129,20 @@ export type Printable =
   | ({ readonly kind: "rows"; readonly data: object } & Rows)
   | { readonly kind: "serviceList"; readonly services: readonly Service[] }
   | { readonly kind: "service"; readonly service: Service };
+
+/** The answer to one operation of a transaction. There is none for a nested transaction, for which the command line has no syntax. */
+export function answersOf({ response }: ResponseOp): readonly Printable[] {
+  switch (response?.$case) {
+    case "responseRange":
+      return [{ kind: "get", response: response.value, valueOnly: false }];
+    case "responsePut":
+      return [{ kind: "put", response: response.value }];
+    case "responseDeleteRange":
+      return [{ kind: "del", response: response.value }];
+    default:
+      return [];
+  }
+}
 
 /**
  * Formats an item, in one chunk or in several. `columns` is the width of the terminal, or Infinity if the output is none. Returns

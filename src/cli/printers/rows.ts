@@ -4,59 +4,66 @@ import { hexId } from "../../base/go/format.js";
 import { formatDurationMs } from "../../base/go/values.js";
 import { escapeControls } from "../../base/text/printed-text.js";
 import { bytesText } from "../../base/text/quantities.js";
-import type { MemberListResponse } from "../../client/index.js";
 import type { Service } from "../../client/recipes/index.js";
-import type { HashResult } from "../../core/mvcc/compaction-hash.js";
-import type { SnapshotStatus } from "../../storage/etcd/snapshot-status.js";
-import type { EndpointHash, EndpointHealth, EndpointStatus, Rows } from "./printable.js";
+import type { EndpointStatus, Printable, Rows } from "./printable.js";
 
-export function memberRows(response: MemberListResponse): Rows {
-  return {
-    header: ["ID", "Status", "Name", "Peer Addrs", "Client Addrs", "Is Learner"],
-    rows: response.members.map((member) => [
-      hexId(member.ID),
-      member.name === "" ? "unstarted" : "started",
-      member.name,
-      member.peerURLs.join(","),
-      member.clientURLs.join(","),
-      String(member.isLearner),
-    ]),
-  };
+/** Returns undefined for an item that is no list. */
+export function rowsOf(item: Printable): Rows | undefined {
+  switch (item.kind) {
+    case "memberList":
+      return {
+        header: ["ID", "Status", "Name", "Peer Addrs", "Client Addrs", "Is Learner"],
+        rows: item.response.members.map((member) => [
+          hexId(member.ID),
+          member.name === "" ? "unstarted" : "started",
+          member.name,
+          member.peerURLs.join(","),
+          member.clientURLs.join(","),
+          String(member.isLearner),
+        ]),
+      };
+    case "endpointHealth":
+      return {
+        header: ["endpoint", "health", "took", "error"],
+        rows: item.items.map(({ endpoint, health, took, error }) => [endpoint, String(health), took, error]),
+      };
+    case "endpointStatus":
+      return { header: statusHeader, rows: item.items.map(statusRow) };
+    case "endpointHashKv":
+      return {
+        header: ["endpoint", "hash", "hash_revision"],
+        rows: item.items.map(({ endpoint, response }) => [
+          endpoint,
+          String(response.hash),
+          String(response.hashRevision),
+        ]),
+      };
+    case "snapshotStatus": {
+      const { hash, revision, totalKey, totalSize, version } = item.status;
+      return {
+        header: ["hash", "revision", "total keys", "total size", "version"],
+        rows: [[hash.toString(16), String(revision), String(totalKey), bytesText(totalSize), version]],
+      };
+    }
+    case "fileHash": {
+      const { hash, hashRevision, compactRevision } = item.result;
+      return {
+        header: ["hash", "hash revision", "compact revision"],
+        rows: [[String(hash), String(hashRevision), String(compactRevision)]],
+      };
+    }
+    case "rows":
+      return item;
+    case "serviceList":
+      return serviceRows(item.services);
+    case "service":
+      return serviceRows([item.service]);
+    default:
+      return undefined;
+  }
 }
 
-export function healthRows(items: readonly EndpointHealth[]): Rows {
-  return {
-    header: ["endpoint", "health", "took", "error"],
-    rows: items.map((item) => [item.endpoint, String(item.health), item.took, item.error]),
-  };
-}
-
-export function hashRows(items: readonly EndpointHash[]): Rows {
-  return {
-    header: ["endpoint", "hash", "hash_revision"],
-    rows: items.map(({ endpoint, response }) => [
-      endpoint,
-      String(response.hash),
-      String(response.hashRevision),
-    ]),
-  };
-}
-
-export function snapshotRows({ hash, revision, totalKey, totalSize, version }: SnapshotStatus): Rows {
-  return {
-    header: ["hash", "revision", "total keys", "total size", "version"],
-    rows: [[hash.toString(16), String(revision), String(totalKey), bytesText(totalSize), version]],
-  };
-}
-
-export function fileHashRows({ hash, hashRevision, compactRevision }: HashResult): Rows {
-  return {
-    header: ["hash", "hash revision", "compact revision"],
-    rows: [[String(hash), String(hashRevision), String(compactRevision)]],
-  };
-}
-
-export function serviceRows(services: readonly Service[]): Rows {
+function serviceRows(services: readonly Service[]): Rows {
   return {
     header: ["name", "address", "priority", "weight"],
     rows: services.flatMap(({ name, instances }) =>
@@ -89,19 +96,15 @@ const statusHeader: readonly string[] = [
   "downgrade enabled",
 ];
 
-export function statusRows(items: readonly EndpointStatus[]): Rows {
-  return { header: statusHeader, rows: items.map(statusRow) };
-}
-
 /** The status rows for a table. They include the age of the newest backup if an endpoint reports one. */
 export function statusTableRows(items: readonly EndpointStatus[]): Rows {
-  const { header, rows } = statusRows(items);
-  if (items.every(({ response }) => response.backup === undefined)) return { header, rows };
+  const rows = items.map(statusRow);
+  if (items.every(({ response }) => response.backup === undefined)) return { header: statusHeader, rows };
   const ages = items.map(({ response: { backup } }) => {
     if (backup === undefined) return "";
     return backup.ageSeconds < 0n ? "no backup" : formatDurationMs(Number(backup.ageSeconds) * 1_000);
   });
-  return { header: [...header, "backup age"], rows: rows.map((row, at) => [...row, ages[at]!]) };
+  return { header: [...statusHeader, "backup age"], rows: rows.map((row, at) => [...row, ages[at]!]) };
 }
 
 /** The columns that etcd had up to 3.5, which fit a terminal of 120 characters. */

@@ -12,11 +12,9 @@ import {
   PermissionType,
   prefixEnd,
   type ResponseHeader,
-  type ResponseOp,
-  type TxnResponse,
 } from "../../client/index.js";
-import type { EndpointHealth, Printable, Render, Rows } from "./printable.js";
-import { alignedLines, fileHashRows, hashRows, memberRows, snapshotRows, statusRows } from "./rows.js";
+import { answersOf, type Printable, type Render } from "./printable.js";
+import { alignedLines, rowsOf } from "./rows.js";
 
 const newline = Buffer.from("\n");
 
@@ -27,16 +25,17 @@ function partsOf(item: Printable, hex: boolean): Uint8Array[] {
     case "get":
       return item.response.kvs.flatMap((kv) => pairParts(kv, hex, item.valueOnly));
     case "put":
-      return [line("OK"), ...pairPartsOf(item.response.prevKv, hex)];
+      return [line("OK"), ...pairParts(item.response.prevKv, hex)];
     case "del":
       return [
         line(String(item.response.deleted)),
-        ...item.response.prevKvs.flatMap((kv) => pairParts(kv, hex, false)),
+        ...item.response.prevKvs.flatMap((kv) => pairParts(kv, hex)),
       ];
     case "txn":
-      return txnParts(item.response, hex);
-    case "memberList":
-      return rowParts(memberRows(item.response));
+      return [
+        line(item.response.succeeded ? "SUCCESS" : "FAILURE"),
+        ...item.response.responses.flatMap(answersOf).flatMap((answer) => [newline, ...partsOf(answer, hex)]),
+      ];
     case "memberAdd": {
       const { header, member } = item.response;
       const role = member?.isLearner === true ? " as learner " : " ";
@@ -50,15 +49,17 @@ function partsOf(item: Printable, hex: boolean): Uint8Array[] {
       return [memberLine(item.id, "promoted in", item.response.header)];
     case "endpointHealth":
       // The command prints unhealthy endpoints to standard error.
-      return item.items.filter((endpoint) => endpoint.error === "").map(healthLine);
+      return item.items
+        .filter(({ error }) => error === "")
+        .map(({ endpoint, took }) =>
+          line(`${endpoint} is healthy: successfully committed proposal: took = ${took}`),
+        );
+    case "memberList":
     case "endpointStatus":
-      return rowParts(statusRows(item.items));
     case "endpointHashKv":
-      return rowParts(hashRows(item.items));
     case "snapshotStatus":
-      return rowParts(snapshotRows(item.status));
     case "fileHash":
-      return rowParts(fileHashRows(item.result));
+      return rowsOf(item)!.rows.map((row) => line(row.join(", ")));
     case "moveLeader":
       return [line(`Leadership transferred from ${hexId(item.leader)} to ${hexId(item.target)}`)];
     case "downgrade":
@@ -73,8 +74,8 @@ function partsOf(item: Printable, hex: boolean): Uint8Array[] {
     case "watch":
       return item.answer.events.flatMap(({ type, kv, prevKv }) => [
         line(type.toUpperCase()),
-        ...pairPartsOf(prevKv, hex),
-        ...pairParts(kv, hex, false),
+        ...pairParts(prevKv, hex),
+        ...pairParts(kv, hex),
       ]);
     case "leaseGrant":
       return [line(`lease ${leaseId(item.response.ID)} granted with TTL(${item.response.TTL}s)`)];
@@ -175,18 +176,11 @@ function permissionParts({ key, rangeEnd }: KeyRange): Uint8Array[] {
   return [Buffer.from("\t["), key, Buffer.from(", "), ...end, ...prefix, newline];
 }
 
-function rowParts({ rows }: Rows): Uint8Array[] {
-  return rows.map((row) => line(row.join(", ")));
-}
-
-function pairParts(kv: KeyValue, hex: boolean, valueOnly: boolean): Uint8Array[] {
+function pairParts(kv: KeyValue | undefined, hex: boolean, valueOnly = false): Uint8Array[] {
+  if (kv === undefined) return [];
   const shown = (bytes: Uint8Array): Uint8Array => (hex ? hexEscaped(bytes) : bytes);
   const value = [shown(kv.value), newline];
   return valueOnly ? value : [shown(kv.key), newline, ...value];
-}
-
-function pairPartsOf(kv: KeyValue | undefined, hex: boolean): Uint8Array[] {
-  return kv === undefined ? [] : pairParts(kv, hex, false);
 }
 
 /** Escapes bytes as "\x61\x62", which `echo -e` and `printf` convert back. */
@@ -195,35 +189,6 @@ function hexEscaped(bytes: Uint8Array): Uint8Array {
     Array.from(bytes, (byte) => `\\x${byte.toString(16).padStart(2, "0")}`).join(""),
     "latin1",
   );
-}
-
-function healthLine(item: EndpointHealth): Uint8Array {
-  const { endpoint, took } = item;
-  return line(`${endpoint} is healthy: successfully committed proposal: took = ${took}`);
-}
-
-function txnParts(response: TxnResponse, hex: boolean): Uint8Array[] {
-  const parts = [line(response.succeeded ? "SUCCESS" : "FAILURE")];
-  for (const operation of response.responses) {
-    parts.push(newline);
-    for (const part of operationParts(operation, hex)) parts.push(part);
-  }
-  return parts;
-}
-
-function operationParts({ response }: ResponseOp, hex: boolean): Uint8Array[] {
-  switch (response?.$case) {
-    case "responseRange":
-      return partsOf({ kind: "get", response: response.value, valueOnly: false }, hex);
-    case "responsePut":
-      return partsOf({ kind: "put", response: response.value }, hex);
-    case "responseDeleteRange":
-      return partsOf({ kind: "del", response: response.value }, hex);
-    case "responseTxn":
-    case undefined:
-      // Cannot happen: the command line has no syntax for nested transactions.
-      return [];
-  }
 }
 
 /** The role root may do everything. A server that does not store the role returns no permissions for it. */

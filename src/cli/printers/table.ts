@@ -1,40 +1,11 @@
 /** `-w table`: prints a table with borders, centred headings in capitals and right-aligned cells. */
 import type { EndpointStatus, Render, Rows } from "./printable.js";
-import {
-  fileHashRows,
-  hashRows,
-  healthRows,
-  memberRows,
-  serviceRows,
-  shortStatusRows,
-  snapshotRows,
-  statusTableRows,
-  withEscapedCells,
-} from "./rows.js";
+import { rowsOf, shortStatusRows, statusTableRows, withEscapedCells } from "./rows.js";
 
 export const renderTable: Render = (item, _hex, columns) => {
-  switch (item.kind) {
-    case "memberList":
-      return drawTable(memberRows(item.response));
-    case "endpointHealth":
-      return drawTable(healthRows(item.items));
-    case "endpointStatus":
-      return statusTable(item.items, columns);
-    case "endpointHashKv":
-      return drawTable(hashRows(item.items));
-    case "snapshotStatus":
-      return drawTable(snapshotRows(item.status));
-    case "fileHash":
-      return drawTable(fileHashRows(item.result));
-    case "rows":
-      return drawTable(item);
-    case "serviceList":
-      return drawTable(serviceRows(item.services));
-    case "service":
-      return drawTable(serviceRows([item.service]));
-    default:
-      return undefined;
-  }
+  if (item.kind === "endpointStatus") return statusTable(item.items, columns);
+  const rows = rowsOf(item);
+  return rows && drawTable(rows);
 };
 
 /** All columns, as in etcdctl, wherever they have room: scripts read them. A narrow terminal gets those that it can show. */

@@ -11,19 +11,19 @@ import { addFolders } from "./layout.js";
 import { folderOf, type Plan } from "./plan.js";
 import { parsePlan, planFile } from "./plan-file.js";
 
-/** Turns errors of the file system into CliFailure. */
-export async function inDirectory(
-  { flags }: CommandContext,
-  work: (draft: Draft) => Promise<void>,
-): Promise<void> {
-  if (flags.isGiven("dir") && flags.text("dir") === "") throw badArguments("--dir is empty");
-  try {
-    await work(new Draft(flags.text("dir") || (existsSync(planFile) ? "." : "cluster")));
-  } catch (error) {
-    const { syscall, path = "" } = error as NodeJS.ErrnoException;
-    if (syscall === undefined) throw error;
-    throw cliError(`${`${syscall} ${path}`.trim()}: ${fileErrorText(error)}`);
-  }
+/** Returns the `run` of a command that works in the directory. It turns errors of the file system into CliFailure. */
+export function inDirectory(work: (context: CommandContext, draft: Draft) => Promise<void>) {
+  return async (context: CommandContext): Promise<void> => {
+    const { flags } = context;
+    if (flags.isGiven("dir") && flags.text("dir") === "") throw badArguments("--dir is empty");
+    try {
+      await work(context, new Draft(flags.text("dir") || (existsSync(planFile) ? "." : "cluster")));
+    } catch (error) {
+      const { syscall, path = "" } = error as NodeJS.ErrnoException;
+      if (syscall === undefined) throw error;
+      throw cliError(`${`${syscall} ${path}`.trim()}: ${fileErrorText(error)}`);
+    }
+  };
 }
 
 /** Errors: CliFailure. */

@@ -28,17 +28,11 @@ export function memberTable(view: TopView, options: TableOptions): readonly Line
   const { sortedBy, isReversed, chosen, rowsMax } = options;
   const members = sortedMembers(view, sortedBy, isReversed);
   const shown = fitting(view, options);
-  const head = shown.flatMap(({ column, title, width }): readonly Part[] => [
-    [
-      aligned(title, width, column),
-      ...(column === sortedBy ? (["bold", "cyan"] as const) : (["bold"] as const)),
-    ],
-    gap,
-  ]);
-  const at = Math.max(
-    0,
-    members.findIndex(({ id }) => id === chosen),
-  );
+  const head = shown.flatMap(({ column, title, width }): readonly Part[] => {
+    const text = aligned(title, width, column);
+    return [column === sortedBy ? [text, "bold", "cyan"] : [text, "bold"], gap];
+  });
+  const at = members.findIndex(({ id }) => id === chosen);
   // The chosen member stays in sight.
   const first = Math.min(Math.max(0, at - rowsMax + 1), Math.max(0, members.length - rowsMax));
   const rows = members.slice(first, first + rowsMax).map((member): Line => {
@@ -66,10 +60,7 @@ function fitting(view: TopView, { sortedBy, isReversed, width }: TableOptions): 
   const total = (): number => shown.reduce((sum, one) => sum + one.width + gap.length, -gap.length);
   while (total() > width && shown.length > 1) {
     const droppable = shown.filter(({ column }) => column !== sortedBy && column.rank > 0);
-    const last = droppable.reduce<ShownColumn | undefined>(
-      (worst, one) => (worst === undefined || one.column.rank >= worst.column.rank ? one : worst),
-      undefined,
-    );
+    const last = droppable.sort((a, b) => a.column.rank - b.column.rank).at(-1);
     if (last === undefined) break;
     shown = shown.filter((one) => one !== last);
   }

@@ -6,7 +6,6 @@
  * etcd can not do that.
  */
 
-import { performance } from "node:perf_hooks";
 import { fileErrorText } from "../../../base/file-error.js";
 import { formatDurationMs } from "../../../base/go/values.js";
 import { bytesText } from "../../../base/text/quantities.js";

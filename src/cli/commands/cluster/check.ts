@@ -2,7 +2,6 @@
 
 import { randomBytes } from "node:crypto";
 import type { IncomingMessage } from "node:http";
-import { performance } from "node:perf_hooks";
 import { text } from "node:stream/consumers";
 import { concatBytes, utf8Bytes } from "../../../base/bytes.js";
 import { type FlagSpec, switchFlag, textFlag } from "../../../base/flags/flag-spec.js";

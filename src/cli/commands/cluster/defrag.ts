@@ -1,5 +1,4 @@
 /** `defrag`: defragments one endpoint after the other, because a member may be slow in the meantime. */
-import { performance } from "node:perf_hooks";
 import { formatDurationMs } from "../../../base/go/values.js";
 import type { CommandSpec } from "../../command.js";
 import { CliExit, ExitCode, failureText } from "../../failure.js";

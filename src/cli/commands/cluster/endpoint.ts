@@ -1,6 +1,5 @@
 /** `endpoint`: checks single members. */
 
-import { performance } from "node:perf_hooks";
 import { type FlagSpec, intFlag, switchFlag } from "../../../base/flags/flag-spec.js";
 import { formatDurationMs } from "../../../base/go/values.js";
 import { refusingRole } from "../../../client/errors.js";

@@ -57,25 +57,23 @@ It runs the system's ssh, and logs in as root or as a user who may run sudo with
     nowFlag,
     ...sshFlags,
   ],
-  run: (context) =>
-    inDirectory(context, (draft) => {
-      noArguments(context, "apply");
-      return apply(context, draft);
-    }),
+  run: inDirectory((context, draft) => {
+    noArguments(context, "apply");
+    return apply(context, draft);
+  }),
 };
 
 const moveHostCommand: Subcommand = {
   use: "move-host <old name or address> <address[:port]>",
   summary: "Gives a host another address, and keeps its member and data",
   description: `Run it when the host has its new address. The other members must have a quorum. For another machine, use replace-host.`,
-  run: (context) =>
-    inDirectory(context, (draft) => {
-      const [old, moved] = twoArguments(
-        context.positional,
-        "setup move-host needs the host and its new address",
-      );
-      return moveHost(context, draft, old, moved);
-    }),
+  run: inDirectory((context, draft) => {
+    const [old, moved] = twoArguments(
+      context.positional,
+      "setup move-host needs the host and its new address",
+    );
+    return moveHost(context, draft, old, moved);
+  }),
 };
 
 const removeHostCommand: Subcommand = {
@@ -88,11 +86,10 @@ const removeHostCommand: Subcommand = {
       "without apply: revoke the certificates of removed or replaced hosts, once they are no members",
     ),
   ],
-  run: (context) =>
-    inDirectory(context, (draft) => {
-      if (context.positional.length === 0) throw badArguments("setup remove-host needs a host");
-      return (context.flags.bool("revoke") ? revokeHosts : removeHosts)(context, draft, context.positional);
-    }),
+  run: inDirectory((context, draft) => {
+    if (context.positional.length === 0) throw badArguments("setup remove-host needs a host");
+    return (context.flags.bool("revoke") ? revokeHosts : removeHosts)(context, draft, context.positional);
+  }),
 };
 
 const revokeCommand: Subcommand = {
@@ -102,30 +99,27 @@ const revokeCommand: Subcommand = {
 watches of the old key at once. Its certificates go into a revocation list, which ends its connections after the next apply.
 
 The new key is in apps/<name>. To withdraw the application, give it to nobody.`,
-  run: (context) =>
-    inDirectory(context, async (draft) => {
-      const name = onlyArgument(context.positional, "setup revoke needs the name of one application");
-      checkAppName(name);
-      const before = readPlan(draft);
-      if (!draft.has(`apps/${name}`) && !draft.has(`serials/${name}`))
-        throw badArguments(`${draft.pathOf("apps")} has no application ${name}`);
-      checkRevocable(draft, before, name);
-      await asRoot(context, { draft, plan: before }, async (client) => {
-        await requireOwnUsers(client, "revoke the application there, which ends its rights at both sites");
-        await usersOf(client.auth, before, name);
-      });
-      await setAppAside(context, draft, before, name);
-      const plan = revoke(draft, before, name);
-      await save(draft, context);
-      await asRoot(context, { draft, plan }, (client) => replaceUsers(client, plan)).catch(
-        (error: unknown) => {
-          throw cliError(
-            `the old key still has its rights: ${failureText(error)}. Repeat this command, or run apply`,
-          );
-        },
+  run: inDirectory(async (context, draft) => {
+    const name = onlyArgument(context.positional, "setup revoke needs the name of one application");
+    checkAppName(name);
+    const before = readPlan(draft);
+    if (!draft.has(`apps/${name}`) && !draft.has(`serials/${name}`))
+      throw badArguments(`${draft.pathOf("apps")} has no application ${name}`);
+    checkRevocable(draft, before, name);
+    await asRoot(context, { draft, plan: before }, async (client) => {
+      await requireOwnUsers(client, "revoke the application there, which ends its rights at both sites");
+      await usersOf(client.auth, before, name);
+    });
+    await setAppAside(context, draft, before, name);
+    const plan = revoke(draft, before, name);
+    await save(draft, context);
+    await asRoot(context, { draft, plan }, (client) => replaceUsers(client, plan)).catch((error: unknown) => {
+      throw cliError(
+        `the old key still has its rights: ${failureText(error)}. Repeat this command, or run apply`,
       );
-      context.host.out(revocationSteps(draft, plan, name));
-    }),
+    });
+    context.host.out(revocationSteps(draft, plan, name));
+  }),
 };
 
 const rotateCommand: Subcommand = {
@@ -139,34 +133,31 @@ who still connects with the old CA. "apply --drop-old-ca" takes the other two, a
     switchFlag("continue", "without apply: go to the next phase, if all members are in the present one"),
     nowFlag,
   ],
-  run: (context) =>
-    inDirectory(context, async (draft) => {
-      const { flags, host } = context;
-      noArguments(context, "rotate");
-      let plan = readPlan(draft);
-      const isForced = flags.bool("now");
-      if (!flags.bool("continue")) {
-        if (isForced)
-          throw badArguments(
-            '--now belongs to the next command: "apply --now", or "rotate --continue --now"',
-          );
-        if (plan.rotation === undefined) plan = beginRotation(draft, plan, { lacksApps: false });
-        else
-          host.error(
-            "Warning: a rotation is under way, so the keys stay. If its new keys have leaked, finish it, and rotate again\n",
-          );
-      } else if (plan.rotation === undefined) throw badArguments("no rotation is under way");
-      addFolders(draft, plan, "none");
-      const begun = { draft, plan };
-      if (flags.bool("continue"))
-        plan = await asRoot(context, begun, (client) => continueRotation(client, begun, { isForced }));
-      await save(draft, context);
-      if (plan.rotation?.phase === "trust" && hadMoreRecipients(draft, plan.rotation))
+  run: inDirectory(async (context, draft) => {
+    const { flags, host } = context;
+    noArguments(context, "rotate");
+    let plan = readPlan(draft);
+    const isForced = flags.bool("now");
+    if (!flags.bool("continue")) {
+      if (isForced)
+        throw badArguments('--now belongs to the next command: "apply --now", or "rotate --continue --now"');
+      if (plan.rotation === undefined) plan = beginRotation(draft, plan, { lacksApps: false });
+      else
         host.error(
-          `Warning: ${recipientsFile} has only the new key; add your other recipients again, unless they have leaked\n`,
+          "Warning: a rotation is under way, so the keys stay. If its new keys have leaked, finish it, and rotate again\n",
         );
-      host.out(rotationSteps(draft, plan));
-    }),
+    } else if (plan.rotation === undefined) throw badArguments("no rotation is under way");
+    addFolders(draft, plan, "none");
+    const begun = { draft, plan };
+    if (flags.bool("continue"))
+      plan = await asRoot(context, begun, (client) => continueRotation(client, begun, { isForced }));
+    await save(draft, context);
+    if (plan.rotation?.phase === "trust" && hadMoreRecipients(draft, plan.rotation))
+      host.error(
+        `Warning: ${recipientsFile} has only the new key; add your other recipients again, unless they have leaked\n`,
+      );
+    host.out(rotationSteps(draft, plan));
+  }),
 };
 
 const recoverCommand: Subcommand = {
@@ -176,15 +167,14 @@ const recoverCommand: Subcommand = {
 writes the folders of the applications; repeat "setup app" for those that need --json. Without the old backup key, only the backups
 from now on can be read, and only with the new key. Name all hosts, also one that is down.`,
   flags: sshFlags,
-  run: (context) =>
-    inDirectory(context, async (draft) => {
-      const plan = await recover(context, draft);
-      await save(draft, context);
-      context.host.out(
-        `Wrote ${draft.directory} for ${plan.hosts.map(hostText).join(" ")}, with new CAs. Keep a copy of it in a safe place.\n${applySteps(draft, plan, [])}` +
-          '\nThe hosts do not know which applications log in by JSON, such as Patroni. After apply, repeat "setup app" with --json for those.\n',
-      );
-    }),
+  run: inDirectory(async (context, draft) => {
+    const plan = await recover(context, draft);
+    await save(draft, context);
+    context.host.out(
+      `Wrote ${draft.directory} for ${plan.hosts.map(hostText).join(" ")}, with new CAs. Keep a copy of it in a safe place.\n${applySteps(draft, plan, [])}` +
+        '\nThe hosts do not know which applications log in by JSON, such as Patroni. After apply, repeat "setup app" with --json for those.\n',
+    );
+  }),
 };
 
 const restoreCommand: Subcommand = {
@@ -214,17 +204,16 @@ The restored cluster saves its backups where the original does, so this is no wa
       "take back a restore that apply has not finished; the next apply brings the earlier data back",
     ),
   ],
-  run: (context) =>
-    inDirectory(context, async (draft) => {
-      const before = readHosts(draft);
-      const isCancelled = context.flags.bool("cancel");
-      const plan = isCancelled ? cancelRestore(draft, before) : planRestore(context, draft, before);
-      await saveHosts(context, draft, plan, { keepsLeaving: true });
-      const hosts = plan.hosts.map(hostText).join(" ");
-      context.host.out(
-        `${plan.restore === undefined ? `The restore is cancelled, and the hosts are ${hosts}` : `The backups in ${plan.restore.source[0]} will be restored onto ${hosts}`}.\n${applySteps(draft, plan, [])}`,
-      );
-    }),
+  run: inDirectory(async (context, draft) => {
+    const before = readHosts(draft);
+    const isCancelled = context.flags.bool("cancel");
+    const plan = isCancelled ? cancelRestore(draft, before) : planRestore(context, draft, before);
+    await saveHosts(context, draft, plan, { keepsLeaving: true });
+    const hosts = plan.hosts.map(hostText).join(" ");
+    context.host.out(
+      `${plan.restore === undefined ? `The restore is cancelled, and the hosts are ${hosts}` : `The backups in ${plan.restore.source[0]} will be restored onto ${hosts}`}.\n${applySteps(draft, plan, [])}`,
+    );
+  }),
 };
 
 export const laterCommands: readonly Subcommand[] = [

@@ -53,24 +53,21 @@ by default 2379. The next two ports are for peers and for metrics.`,
       "write a Compose project; the arguments are then the names of the members (default: m1 m2 m3)",
     ),
   ],
-  run: (context) =>
-    inDirectory(context, async (draft) => {
-      const { host } = context;
-      const wanted = wantedPlan(context);
-      const isNew = draft.list(".").length === 0;
-      if (isNew) addSecrets(draft);
-      const before = isNew ? undefined : samePlan(draft, wanted);
-      const plan = { ...(before ?? wanted), backups: wanted.backups };
-      if (plan.backups !== undefined && before?.backups === undefined)
-        addBackups(draft, bucketOf(plan) && bucketSettings(host.environment));
-      addFolders(draft, plan, "none");
-      const changed = await save(draft, context);
-      const written = isNew ? draft.directory : changed.map((path) => draft.pathOf(path)).join(", ");
-      host.out(
-        `${written === "" ? "Nothing has changed" : `Wrote ${written}`}.\n${clusterSteps(draft, plan)}`,
-      );
-      for (const warning of warningsOf(context, draft, plan)) host.error(`Warning: ${warning}\n`);
-    }),
+  run: inDirectory(async (context, draft) => {
+    const { host } = context;
+    const wanted = wantedPlan(context);
+    const isNew = draft.list(".").length === 0;
+    if (isNew) addSecrets(draft);
+    const before = isNew ? undefined : samePlan(draft, wanted);
+    const plan = { ...(before ?? wanted), backups: wanted.backups };
+    if (plan.backups !== undefined && before?.backups === undefined)
+      addBackups(draft, bucketOf(plan) && bucketSettings(host.environment));
+    addFolders(draft, plan, "none");
+    const changed = await save(draft, context);
+    const written = isNew ? draft.directory : changed.map((path) => draft.pathOf(path)).join(", ");
+    host.out(`${written === "" ? "Nothing has changed" : `Wrote ${written}`}.\n${clusterSteps(draft, plan)}`);
+    for (const warning of warningsOf(context, draft, plan)) host.error(`Warning: ${warning}\n`);
+  }),
 };
 
 function wantedPlan({ flags, positional }: CommandContext): Plan {
@@ -145,35 +142,34 @@ It calls the cluster of the directory as root, and waits up to a minute for it, 
     listFlag("prefix", 'prefixes of its keys (default: the name and "/")'),
     switchFlag("json", "its certificates also log JSON calls in, as Patroni needs; never for an HTTP proxy"),
   ],
-  run: (context) =>
-    inDirectory(context, async (draft) => {
-      const { flags, host, positional } = context;
-      const name = onlyArgument(positional, "setup app needs the name of one application");
-      checkAppName(name);
-      const prefixes = flags.isGiven("prefix") ? flags.list("prefix") : [`${name}/`];
-      if (prefixes.length === 0 || prefixes.includes(""))
-        throw badArguments("an empty --prefix would permit all keys");
-      if (prefixes.some(isNotUtf8)) throw badArguments("--prefix is not UTF-8");
-      let plan = readPlan(draft);
-      const app = { name, keys: keysOf(prefixes), isKnown: draft.has(`apps/${name}`) };
-      const hadCertificate = hasHadCertificate(draft, plan, name);
-      if (flags.bool("json")) plan = { ...plan, jsonApps: [...new Set([...plan.jsonApps, name])] };
-      addApp(draft, plan, name);
-      let keepsRole = flags.bool("json") && app.isKnown && !flags.isGiven("prefix");
-      const isGranted = await asRoot(context, { draft, plan }, async (client) => {
-        const users = await usersOf(client.auth, plan, name);
-        if (users.length === 0) await requireOwnUsers(client, "set the application up there first");
-        keepsRole &&= users.length > 0;
-        // Somebody has deleted the user, and a new one of that name would give the old key its rights back.
-        if (hadCertificate && users.length === 0) plan = revoke(draft, plan, name);
-        await replaceUsers(client, plan);
-        return !keepsRole && grantRights(client.auth, { ...app, user: userOf(plan, name) });
-      });
-      draft.set(planFile, planText({ ...plan, isNew: false }));
-      const isWritten = (await save(draft, context)).length > 0;
-      const steps = keepsRole ? folderSteps(draft, plan, name) : appSteps(draft, plan, name, prefixes);
-      host.out(`${isGranted || isWritten ? `Set up ${name}` : "Nothing has changed"}.\n${steps}`);
-    }),
+  run: inDirectory(async (context, draft) => {
+    const { flags, host, positional } = context;
+    const name = onlyArgument(positional, "setup app needs the name of one application");
+    checkAppName(name);
+    const prefixes = flags.isGiven("prefix") ? flags.list("prefix") : [`${name}/`];
+    if (prefixes.length === 0 || prefixes.includes(""))
+      throw badArguments("an empty --prefix would permit all keys");
+    if (prefixes.some(isNotUtf8)) throw badArguments("--prefix is not UTF-8");
+    let plan = readPlan(draft);
+    const app = { name, keys: keysOf(prefixes), isKnown: draft.has(`apps/${name}`) };
+    const hadCertificate = hasHadCertificate(draft, plan, name);
+    if (flags.bool("json")) plan = { ...plan, jsonApps: [...new Set([...plan.jsonApps, name])] };
+    addApp(draft, plan, name);
+    let keepsRole = flags.bool("json") && app.isKnown && !flags.isGiven("prefix");
+    const isGranted = await asRoot(context, { draft, plan }, async (client) => {
+      const users = await usersOf(client.auth, plan, name);
+      if (users.length === 0) await requireOwnUsers(client, "set the application up there first");
+      keepsRole &&= users.length > 0;
+      // Somebody has deleted the user, and a new one of that name would give the old key its rights back.
+      if (hadCertificate && users.length === 0) plan = revoke(draft, plan, name);
+      await replaceUsers(client, plan);
+      return !keepsRole && grantRights(client.auth, { ...app, user: userOf(plan, name) });
+    });
+    draft.set(planFile, planText({ ...plan, isNew: false }));
+    const isWritten = (await save(draft, context)).length > 0;
+    const steps = keepsRole ? folderSteps(draft, plan, name) : appSteps(draft, plan, name, prefixes);
+    host.out(`${isGranted || isWritten ? `Set up ${name}` : "Nothing has changed"}.\n${steps}`);
+  }),
 };
 
 const renewCommand: Subcommand = {
@@ -184,16 +180,15 @@ A CA with less than two years left gets another ten. All keys stay, so old and n
 
 It needs no cluster, so it also works after the certificates have expired.`,
   flags: [switchFlag("force", "also renew certificates that are less than a day old")],
-  run: (context) =>
-    inDirectory(context, async (draft) => {
-      noArguments(context, "renew");
-      const plan = readPlan(draft);
-      if (plan.rotation?.phase === "trust")
-        context.host.error("Warning: the members get new certificates only when the rotation continues\n");
-      for (const ca of cas) renewCa(draft, ca);
-      addFolders(draft, plan, context.flags.bool("force") ? "all" : "old");
-      context.host.out(renewalSteps(draft, plan, await save(draft, context)));
-    }),
+  run: inDirectory(async (context, draft) => {
+    noArguments(context, "renew");
+    const plan = readPlan(draft);
+    if (plan.rotation?.phase === "trust")
+      context.host.error("Warning: the members get new certificates only when the rotation continues\n");
+    for (const ca of cas) renewCa(draft, ca);
+    addFolders(draft, plan, context.flags.bool("force") ? "all" : "old");
+    context.host.out(renewalSteps(draft, plan, await save(draft, context)));
+  }),
 };
 
 const addHostCommand: Subcommand = {
@@ -201,11 +196,10 @@ const addHostCommand: Subcommand = {
   summary: "Adds hosts to the cluster, and writes their folders",
   description: `Adds a learner to the running cluster, writes the folder of its host, and prints the next steps. The learner gets its vote
 when it has caught up. The cluster takes one learner at a time, so "setup apply" adds any further hosts.`,
-  run: (context) =>
-    inDirectory(context, (draft) => {
-      if (context.positional.length === 0) throw badArguments("setup add-host needs an address");
-      return addHosts(context, draft, context.positional);
-    }),
+  run: inDirectory((context, draft) => {
+    if (context.positional.length === 0) throw badArguments("setup add-host needs an address");
+    return addHosts(context, draft, context.positional);
+  }),
 };
 
 const replaceHostCommand: Subcommand = {
@@ -213,12 +207,11 @@ const replaceHostCommand: Subcommand = {
   summary: "Replaces a host with one at another address, and writes its folder",
   description: `Adds a learner to the running cluster, writes the folder of its host, and prints the next steps. When the learner has caught up,
 it gets the vote of the old member, which may be down.`,
-  run: (context) =>
-    inDirectory(context, (draft) => {
-      const usage = "setup replace-host needs the old host and the address of the new one";
-      const [old, added] = twoArguments(context.positional, usage);
-      return replaceHost(context, draft, old, added);
-    }),
+  run: inDirectory((context, draft) => {
+    const usage = "setup replace-host needs the old host and the address of the new one";
+    const [old, added] = twoArguments(context.positional, usage);
+    return replaceHost(context, draft, old, added);
+  }),
 };
 
 export const setupCommand: CommandSpec = {

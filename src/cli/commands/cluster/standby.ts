@@ -21,7 +21,7 @@ $ quorate standby status --endpoints=http://10.1.0.1:2379`,
         client.standby.status({ endpoint }).then(
           (status) => shownStatus(endpoint, status),
           // On the day that a standby is for, half of them are gone.
-          (error) => ({ ...unknown, endpoint, problem: failureText(error) }),
+          (error): ShownStatus => ({ ...unknown, endpoint, problem: failureText(error) }),
         ),
       ),
     );
@@ -58,26 +58,17 @@ interface ShownStatus {
   readonly endpoint: string;
   readonly role: string;
   readonly others: readonly string[];
-  readonly revision: number | undefined;
-  readonly revisionsBehind: number | undefined;
-  readonly secondsBehind: number | undefined;
+  readonly revision?: number | undefined;
+  readonly revisionsBehind?: number | undefined;
+  readonly secondsBehind?: number | undefined;
   /** Progress of a full resync: "40 MB of 1.2 GB". */
-  readonly taken: string | undefined;
+  readonly taken?: string | undefined;
   readonly problem: string;
   readonly history: string;
-  readonly givenUp: { readonly file: string; readonly writes: number } | undefined;
+  readonly givenUp?: { readonly file: string; readonly writes: number } | undefined;
 }
 
-const unknown: Omit<ShownStatus, "endpoint" | "problem"> = {
-  role: "unknown",
-  others: [],
-  revision: undefined,
-  revisionsBehind: undefined,
-  secondsBehind: undefined,
-  taken: undefined,
-  history: "",
-  givenUp: undefined,
-};
+const unknown = { role: "unknown", others: [], history: "" };
 
 function shownStatus(endpoint: string, status: StandbyStatusResponse): ShownStatus {
   const { role, others, readers, firstRevision, ageMs, givenUp, rivals } = status;

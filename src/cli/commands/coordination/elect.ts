@@ -4,8 +4,7 @@ import { switchFlag } from "../../../base/flags/flag-spec.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
 import { AuthError, type KeyValue, type QuorateClient, type ResponseHeader } from "../../../client/index.js";
 import { Election, openSession, RecipeError } from "../../../client/recipes/index.js";
-import type { CommandContext, CommandSpec } from "../../command.js";
-import { untilAborted } from "../../command.js";
+import { type CommandContext, type CommandSpec, untilAborted } from "../../command.js";
 import { badArguments, CliFailure, cliError } from "../../failure.js";
 
 const sessionExpired = (): CliFailure => cliError("elect: session expired");

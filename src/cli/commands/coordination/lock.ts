@@ -8,8 +8,7 @@ import {
   openSession,
   RecipeError,
 } from "../../../client/recipes/index.js";
-import type { CommandContext, CommandSpec } from "../../command.js";
-import { untilAborted } from "../../command.js";
+import { type CommandContext, type CommandSpec, untilAborted } from "../../command.js";
 import { badArguments, CliExit, CliFailure, cliError, ExitCode } from "../../failure.js";
 
 export const lockCommand: CommandSpec = {

@@ -4,10 +4,10 @@ import { type FlagSpec, intFlag, switchFlag, textFlag } from "../../../base/flag
 import type { FlagValues } from "../../../base/flags/flag-values.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
 import type { GetOptions, RangeResponse } from "../../../client/index.js";
-import type { CommandContext, CommandSpec } from "../../command.js";
-import { isSerializable } from "../../command.js";
+import { type CommandContext, type CommandSpec, isSerializable } from "../../command.js";
 import { badArguments, CliFailure, ExitCode } from "../../failure.js";
 
+const sortOrders = { ASCEND: "ascend", DESCEND: "descend" } as const;
 const sortTargets: Readonly<Record<string, GetOptions["sortBy"]>> = {
   CREATE: "create",
   KEY: "key",
@@ -18,7 +18,7 @@ const sortTargets: Readonly<Record<string, GetOptions["sortBy"]>> = {
 
 export const getFlags: readonly FlagSpec[] = [
   textFlag("consistency", "l: linearizable, s: serializable (local data of the member)", "l"),
-  { ...textFlag("order", "ASCEND or DESCEND"), choices: ["ASCEND", "DESCEND"] },
+  { ...textFlag("order", "ASCEND or DESCEND"), choices: Object.keys(sortOrders) },
   { ...textFlag("sort-by", "CREATE, KEY, MODIFY, VALUE or VERSION"), choices: Object.keys(sortTargets) },
   intFlag("limit", "maximum number of results (0: all)"),
   switchFlag("prefix", "all keys that start with <key>"),
@@ -70,8 +70,8 @@ export function readGetArguments(
     fromKey,
     limit: flags.int("limit"),
     revision: atLeastZero(flags.int("rev")),
-    order: readOrder(flags.text("order")),
-    sortBy: readSortTarget(flags.text("sort-by")),
+    order: readSorting(flags.text("order"), sortOrders, "order"),
+    sortBy: readSorting(flags.text("sort-by"), sortTargets, "target"),
     serializable,
     keysOnly: flags.bool("keys-only"),
     countOnly: flags.bool("count-only"),
@@ -84,24 +84,14 @@ function atLeastZero(value: bigint): bigint {
   return value > 0n ? value : 0n;
 }
 
-function readOrder(text: string): GetOptions["order"] {
-  switch (text.toUpperCase()) {
-    case "":
-      return undefined;
-    case "ASCEND":
-      return "ascend";
-    case "DESCEND":
-      return "descend";
-    default:
-      throw new CliFailure(ExitCode.BadFeature, `bad sort order ${text}`);
-  }
-}
-
-function readSortTarget(text: string): GetOptions["sortBy"] {
+function readSorting<Value>(
+  text: string,
+  values: Readonly<Record<string, Value>>,
+  what: string,
+): Value | undefined {
   const name = text.toUpperCase();
-  if (name === "") return undefined;
-  if (!Object.hasOwn(sortTargets, name)) throw new CliFailure(ExitCode.BadFeature, `bad sort target ${text}`);
-  return sortTargets[name];
+  if (name === "" || Object.hasOwn(values, name)) return values[name];
+  throw new CliFailure(ExitCode.BadFeature, `bad sort ${what} ${text}`);
 }
 
 function readRevisionBounds(flags: FlagValues) {

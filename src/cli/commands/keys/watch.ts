@@ -13,7 +13,7 @@ import { badArguments, CliExit, CliFailure, clientErrorText, ExitCode } from "..
 import type { CliHost } from "../../host.js";
 import type { Printer } from "../../printers/printer.js";
 import { LineReader } from "../../standard-input.js";
-import { splitWords } from "../../txn-lines.js";
+import { shown, splitWords } from "../../txn-lines.js";
 
 const watchFlags: readonly FlagSpec[] = [
   { ...switchFlag("interactive", "read watch commands from standard input"), short: "i" },
@@ -57,19 +57,16 @@ function readWatchArguments(
   return { keys: keys.map(argumentBytes), command };
 }
 
-/**
- * Returns the key and the options of a watch. Errors: Error with etcdctl's message for an invalid
- * combination.
- */
-export function watchOptions(
+/** Returns the key and the options of a watch, or etcdctl's message for an invalid combination. */
+function watchOptions(
   { keys }: WatchArguments,
   flags: FlagValues,
-): { readonly key: Uint8Array; readonly options: WatchOptions } {
+): { readonly key: Uint8Array; readonly options: WatchOptions } | string {
   const [key, rangeEnd] = keys;
-  if (key === undefined) throw new Error(badCount);
+  if (key === undefined) return badCount;
   const prefix = flags.bool("prefix");
   const hasEnd = keys.length === 2;
-  if (hasEnd && prefix) throw new Error("`range_end` and `--prefix` are mutually exclusive");
+  if (hasEnd && prefix) return "`range_end` and `--prefix` are mutually exclusive";
   const options: WatchOptions = {
     rangeEnd: hasEnd ? rangeEnd : undefined,
     prefix,
@@ -104,9 +101,10 @@ progress`,
       return watchInteractively(context, environment);
     }
     const wanted = readWatchArguments(context, environment, argumentBytes);
-    const { key, options } = readOptions(wanted, context.flags);
+    const choice = watchOptions(wanted, context.flags);
+    if (typeof choice === "string") throw badArguments(choice);
     const session = await context.session();
-    const watcher = session.client().watch(key, options);
+    const watcher = session.client().watch(choice.key, choice.options);
     await follow(context, session.printer, watcher, wanted.command);
     throw new CliFailure(ExitCode.Interrupted, "watch is canceled by the server");
   },
@@ -120,14 +118,6 @@ function readEnvironment({ environment }: CliHost): EnvironmentKeys {
     throw badArguments(text);
   }
   return { key, rangeEnd };
-}
-
-function readOptions(wanted: WatchArguments, flags: FlagValues): ReturnType<typeof watchOptions> {
-  try {
-    return watchOptions(wanted, flags);
-  } catch (error) {
-    throw badArguments((error as Error).message);
-  }
 }
 
 /** Prints events until the watch ends, then the reason. Errors: CliFailure, CliExit. */
@@ -201,27 +191,25 @@ async function readLines(
     if (line === undefined) {
       throw new CliFailure(ExitCode.InvalidInput, "error reading watch request line: EOF");
     }
-    const shown = Buffer.from(line, "latin1").toString("utf8");
     const words = splitWords(line);
     if (words[0] === "progress") client.watches.requestProgress();
     else if (words[0] === undefined) {
-      context.host.error(`Invalid command: ${shown} (watch and progress supported)\n`);
+      context.host.error(`Invalid command: ${shown(line)} (watch and progress supported)\n`);
     } else if (words[0] !== "watch") {
-      context.host.error(`Invalid command ${shown} (only support watch)\n`);
+      context.host.error(`Invalid command ${shown(line)} (only support watch)\n`);
     } else if (words.length < 2 && environment.key === "") {
-      context.host.error(`Invalid command ${shown} (command type or key is not provided)\n`);
+      context.host.error(`Invalid command ${shown(line)} (command type or key is not provided)\n`);
     } else {
       const parsed = parseLine(words.slice(1));
       const wanted = readWatchArguments(parsed, environment, latin1ToBytes);
-      const choice = readChoice(wanted, parsed);
+      const choice = watchOptions(wanted, parsed.flags);
       if (typeof choice === "string") {
-        context.host.error(`Invalid command ${shown} (${choice})\n`);
+        context.host.error(`Invalid command ${shown(line)} (${choice})\n`);
         continue;
       }
       const watcher = client.watch(choice.key, choice.options);
       watchers.push(watcher);
-      const command = wanted.command.map((word) => Buffer.from(word, "latin1").toString("utf8"));
-      follow(context, session.printer, watcher, command).catch(fail);
+      follow(context, session.printer, watcher, wanted.command.map(shown)).catch(fail);
     }
   }
 }
@@ -231,17 +219,5 @@ function parseLine(words: readonly string[]): ParsedArguments {
     return parseArguments(watchFlags, words);
   } catch (error) {
     throw error instanceof UsageError ? badArguments(error.message) : error;
-  }
-}
-
-/** Returns the options of a watch, or an error message. */
-function readChoice(
-  wanted: WatchArguments,
-  { flags }: ParsedArguments,
-): ReturnType<typeof watchOptions> | string {
-  try {
-    return watchOptions(wanted, flags);
-  } catch (error) {
-    return (error as Error).message;
   }
 }
