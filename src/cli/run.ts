@@ -64,7 +64,8 @@ async function hintAt(found: CommandPath, argv: readonly string[], host: CliHost
   if (found.nextWord === undefined) return "";
   for (const program of ["etcdctl", "etcdutl"] as const) {
     const { names } = await findCommand(rootCommand(program), argv);
-    if (program !== host.program && names.length > found.names.length) {
+    // A short name may be ambiguous here, and unique there.
+    if (program !== host.program && names[found.names.length] === found.nextWord) {
       return `${host.program} does not have this command. Run '${names.join(" ")}'.\n`;
     }
   }

@@ -57,7 +57,8 @@ describe("finding the command", () => {
 
   test("a unique prefix of a command name is enough, and flags may come before it", async () => {
     expect((await run(["-w", "json", "--hex", "ver"])).out.toString()).toContain("API version");
-    expect((await run(["comp"])).error).toBe("Error: compaction command needs 1 argument\n");
+    expect((await run(["compa"])).error).toBe("Error: compaction command needs 1 argument\n");
+    expect((await run(["comp"])).error).toMatch(/compaction\n\tcompletion\n\nRun .* for usage\.\n$/);
   });
 
   test("only quorate has the command server, and etcdutl has no client commands", async () => {

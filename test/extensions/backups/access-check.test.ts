@@ -179,7 +179,7 @@ test("the report of a single failure ends at the next look", async () => {
   const { check, store, pass } = lockedCheck();
   store.list.mockRejectedValueOnce(new Error(refusal));
   await pass(0);
-  expect(check.problem).toBe(refusal);
+  expect(check.problem?.text).toBe(refusal);
   await pass(1_000);
   expect(check.problem).toBeUndefined();
 });
