@@ -10,7 +10,7 @@ interface ReportedTrouble {
   readonly kind: TroubleKind;
   /** Its text among the errors of the status. */
   readonly words: string | undefined;
-  /** The member's own advice, which replaces the usual one. */
+  /** The member's own advice about its backups, which replaces the usual one. */
   readonly advice: string | undefined;
 }
 
@@ -105,23 +105,18 @@ function problemOf(
       const rebuild = `The other members have a leader, which rebuilds it. If this lasts, check its peer port, and run: quorate member repair ${member}. ${besideEtcdAdvice}`;
       return { about: member, text, advice: isLed ? rebuild : advice, page: "members" };
     }
-    case "degraded":
-      return {
-        about: name,
-        text: `${name} is degraded: ${kind.value.reason}`,
-        advice: ownAdvice ?? degradedAdvice(kind.value),
-      };
+    case "degraded": {
+      const [reason, advice = degradedAdvice(kind.value)] = splitAdvice(kind.value.reason);
+      return { about: name, text: `${name} is degraded: ${reason}`, advice };
+    }
     case "overload":
       return { about: name, ...overloadProblem(kind.value, name) };
     case "peerUrl":
       return { about: name, text: `${name} ${kind.value}`, advice: peerUrlAdvice, page: "members" };
-    case "disk":
-      return {
-        about: name,
-        text: `${name} lacks disk space: ${kind.value}`,
-        advice: ownAdvice ?? fullDiskAdvice,
-        page: "space",
-      };
+    case "disk": {
+      const [reason, advice = fullDiskAdvice] = splitAdvice(kind.value);
+      return { about: name, text: `${name} lacks disk space: ${reason}`, advice, page: "space" };
+    }
     case "memory":
       return {
         about: name,
@@ -201,6 +196,12 @@ function problemOf(
         advice: "It has a later release than this program, and the program of that release knows more",
       };
   }
+}
+
+/** A full disk or a stall can have its advice in the text, because members and commands of release 0.7 know no other form. */
+export function splitAdvice(text: string): readonly [reason: string, advice: string | undefined] {
+  const [reason = "", advice] = text.split("; ");
+  return [reason, advice];
 }
 
 function degradedAdvice({ isMitigated }: Degraded): string {

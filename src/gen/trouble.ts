@@ -82,7 +82,7 @@ export interface Trouble {
     /** The cluster has stopped serving, because its backups show that a restored one has replaced it. */
     { $case: "replaced"; value: DataConflict }
     | undefined;
-  /** What to do, if the member knows better than the usual advice for a trouble of its backups, its disk or its speed. */
+  /** What to do, if the member knows better than the usual advice for a trouble of its backups. */
   advice?: string | undefined;
 }
 

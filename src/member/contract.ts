@@ -68,10 +68,8 @@ export interface MemberStatus {
   readonly apart: string | undefined;
   /** True while a snapshot replaces its store. */
   readonly isInstalling?: boolean;
-  /** Set while its disk is full, or nearly so. */
+  /** Set while its disk is full, or nearly so. If deleting keys does not help, "; " and other advice follow. */
   readonly diskProblem?: string | undefined;
-  /** What to do about the disk, if deleting keys does not help. */
-  readonly diskAdvice?: string | undefined;
   /** What writes wait for, if none has completed for as long as a request may take. */
   readonly stall?: string | undefined;
 }

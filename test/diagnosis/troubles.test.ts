@@ -84,17 +84,25 @@ test("each trouble is known by its kind, whatever its words are, and etcd's clie
   }
 });
 
-test.for<readonly [TroubleKind, string]>([
-  [{ $case: "backup", value: "a; b" }, "--backup-dir"],
-  [{ $case: "disk", value: "a; b" }, "Delete the keys"],
-  [{ $case: "degraded", value: { reason: "a; b", isMitigated: true } }, "Repair its host"],
-])("a member's own advice replaces the usual one, and its words are shown whole: %j", ([kind, usual]) => {
+test("a member's own advice about its backups replaces the usual one", () => {
+  const kind = { $case: "backup", value: "a; b" } as const;
   const [advised, plain] = ["Wait", undefined].map((advice) => adviceFor({ troubles: [{ kind, advice }] }));
-  expect(advised).toContain(". Wait");
-  expect(advised).not.toContain(usual);
-  expect(plain).toContain(usual);
-  expect(plain).toContain("a; b");
+  expect(advised).toContain(". Wait. It says: a; b");
+  expect(advised).not.toContain("--backup-dir");
+  expect(plain).toContain("--backup-dir");
 });
+
+test.for<readonly [TroubleKind, string]>([
+  [{ $case: "disk", value: "no inodes; Wait" }, "Delete the keys"],
+  [{ $case: "degraded", value: { reason: "a stall; Wait", isMitigated: false } }, "--degraded-mitigation"],
+])(
+  "advice in the text of a trouble, as release 0.7 sends it, replaces the usual one: %j",
+  ([kind, usual]) => {
+    const advised = adviceFor({ troubles: [{ kind }] });
+    expect(advised).toContain(". Wait");
+    expect(advised).not.toContain(usual);
+  },
+);
 
 test("a trouble that is no error is shown, and does not shift the words of the others", () => {
   const degraded = { $case: "degraded", value: { reason: "its disk is slow", isMitigated: true } } as const;

@@ -6,6 +6,7 @@ import { bytesText, durationText } from "../../base/text/quantities.js";
 import { shownName } from "../../diagnosis/cluster-view.js";
 import type { TopMember, TopView } from "../../diagnosis/load-cluster.js";
 import { type LoadInterval, p50Ms, p99Ms, perSecond } from "../../diagnosis/rates.js";
+import { splitAdvice } from "../../diagnosis/trouble-problems.js";
 import { busyLines } from "./busy-lines.js";
 import { cpuPercent, lagEntriesOf, rateText, roleOf } from "./columns.js";
 import type { Line } from "./lines.js";
@@ -48,7 +49,7 @@ function statusRows(member: TopMember, status: NonNullable<TopMember["status"]>,
   const quota = status.quotaBytes > 0 ? ` of ${bytesText(status.quotaBytes)}` : "";
   // A degradation is among the errors only while the member cannot serve.
   const degraded = status.troubles.flatMap(({ kind }) =>
-    kind?.$case === "degraded" ? [`degraded: ${kind.value.reason}`] : [],
+    kind?.$case === "degraded" ? [`degraded: ${splitAdvice(kind.value.reason)[0]}`] : [],
   );
   const problems = new Set([...status.errors.map((error) => error.trim()), ...degraded]);
   return [

@@ -43,14 +43,9 @@ export class DiskIntake {
   /** What the operator should know of the disk of this member; undefined if it has free space. */
   get problem(): string | undefined {
     const { headroom } = this.deps;
-    if (headroom.isBlocked) return headroom.shortage(0);
+    if (headroom.isBlocked) return `${headroom.shortage(0)}; ${blockedAdvice}`;
     if (this.isPaused) return "it has no room for the leader's data, and has paused replication";
     return headroom.clientRoomBytes > 0 ? undefined : headroom.shortage(0);
-  }
-
-  /** What to do about `problem`, if deleting keys does not help. */
-  get advice(): string | undefined {
-    return this.deps.headroom.isBlocked ? blockedAdvice : undefined;
   }
 
   /** The part of `message` that this member takes now; undefined for none. */

@@ -53,7 +53,6 @@ export class LocalUpkeep implements Upkeep {
       apart: keeper.apart,
       isInstalling: keeper.busy,
       diskProblem: intake.problem,
-      diskAdvice: intake.advice,
       stall: this.deps.stall.reason,
     };
   }

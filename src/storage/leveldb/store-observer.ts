@@ -13,7 +13,7 @@ export interface RevisionStoreObserver {
   snapshotClosed(durationMs: number): void;
 }
 
-/** The observer of tests and the simulator. */
+/** The observer of a store without metrics. */
 export const silentStoreObserver: RevisionStoreObserver = {
   flushed() {},
   dropped() {},

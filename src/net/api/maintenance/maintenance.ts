@@ -102,11 +102,10 @@ function statusOf(member: Member, caller: Caller, { serverVersion }: Maintenance
     if (member.health.canServe) troubles.push({ kind });
     else failures.push({ kind });
   }
-  if (status.diskProblem !== undefined)
-    troubles.push({ kind: { $case: "disk", value: status.diskProblem }, advice: status.diskAdvice });
+  if (status.diskProblem !== undefined) troubles.push({ kind: { $case: "disk", value: status.diskProblem } });
   else if (status.stall !== undefined && reason === undefined && status.leader !== 0n) {
-    const value = { reason: status.stall, isMitigated: false };
-    troubles.push({ kind: { $case: "degraded", value }, advice: stallAdvice });
+    const value = { reason: `${status.stall}; ${stallAdvice}`, isMitigated: false };
+    troubles.push({ kind: { $case: "degraded", value } });
   }
   const { overload } = member.health;
   if (overload !== undefined) {
