@@ -1,17 +1,15 @@
 /** If these fail, anybody logs in as a user whose password got lost on its way to the cluster. */
 import { hashSync } from "bcrypt";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { beforeAll, expect, test } from "vitest";
 import { startServer } from "../../src/embedded/testing.js";
 import { postJson } from "../support/clients/http-post.js";
 import { run } from "../support/fakes/fake-host.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 
-let server: Awaited<ReturnType<typeof startServer>>;
-
+const server = forAllTests(() => startServer({ bcryptCost: 4 }), "stop");
 beforeAll(async () => {
-  server = await startServer({ bcryptCost: 4 });
   await server.client().auth.userAdd("root", { password: "pw" });
 });
-afterAll(() => server.stop());
 
 test.each([
   ["user add bob:", ""],

@@ -3,28 +3,26 @@
  * loses its watch, its lease or its position in a queue.
  */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import type { QuorateClient } from "../../src/client/index.js";
-import { startServer, type TestServer } from "../../src/embedded/testing.js";
+import { startServer } from "../../src/embedded/testing.js";
 import { fileDescriptors, type MethodPath } from "../../src/gen/descriptors.js";
 import { WatchResponse } from "../../src/gen/etcdserver.js";
 import { StandbyFollowResponse } from "../../src/gen/quorate.js";
 import type { GrpcChannel } from "../../src/http2/client/client.js";
 import { postJson } from "../support/clients/http-post.js";
 import { openChannel } from "../support/clients/open-channel.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 import { encodedRequest, password, peerCalls, sampleOf } from "./calls.js";
 
 const [denied, oldToken, nameless] = ["permission denied", "invalid auth token", "user name is empty"];
 const logInAgain = "log in, and open the stream again";
 const delivers = "delivers";
 
-let server: TestServer;
-let root: QuorateClient;
 let channel: GrpcChannel;
 let count = 0;
 
+const server = forAllTests(() => startServer({ bcryptCost: 4 }), "stop");
+const root = forAllTests(() => server.client({ auth: { user: "root", password } }));
 beforeAll(async () => {
-  server = await startServer({ bcryptCost: 4 });
-  root = server.client({ auth: { user: "root", password } });
   await root.auth.userAdd("root", { password });
   await root.auth.userGrantRole("root", "root");
   // More than a stream sends to a client that does not read.
@@ -32,9 +30,8 @@ beforeAll(async () => {
   await root.auth.enable();
   channel = await openChannel(new URL(server.endpoint).host);
 });
-afterAll(async () => {
+afterAll(() => {
   channel?.close();
-  await server?.stop();
 });
 
 /** It has a role of its own name for the keys that begin with that name, and with "large/". */

@@ -5,18 +5,15 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { get } from "node:https";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { connect } from "../../src/client/index.js";
 import { postJson } from "../support/clients/http-post.js";
 import { advised } from "../support/manual/advice.js";
 import { patienceMs } from "../support/patience.js";
 import { type ClientFiles, SetupCluster } from "../support/processes/setup-cluster.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 
-let cluster: SetupCluster;
-beforeAll(async () => {
-  cluster = await SetupCluster.start();
-});
-afterAll(() => cluster.stop());
+const cluster = forAllTests(() => SetupCluster.start(), "stop");
 
 type Pem = Readonly<Record<keyof ClientFiles, string>>;
 

@@ -11,6 +11,7 @@ import { forwardedPath } from "../../src/net/api/routing/forwarded.js";
 import { isRouted } from "../../src/net/api/routing/needs.js";
 import { everyMethod } from "../net/api/every-method.js";
 import { DnsClient } from "../support/clients/dns-client.js";
+import { enableRoot } from "../support/clients/enable-auth.js";
 import { fleetLock } from "../support/clients/fleet-lock-client.js";
 import { jsonLines, openPost, postJson } from "../support/clients/http-post.js";
 import { openChannel } from "../support/clients/open-channel.js";
@@ -27,7 +28,7 @@ import {
 } from "../support/processes/cluster.js";
 import { requireOurBinary } from "../support/processes/server-binary.js";
 import { logMessage, savesSnapshotAfter } from "../support/processes/server-log.js";
-import { makeTempDir } from "../support/temp-dir.js";
+import { tempPathForTest } from "../support/vitest/fixtures.js";
 import { cases } from "../support/vitest/runs.js";
 import { Caller, emptyStream, everyCaller } from "./callers.js";
 import { encodedRequest, fillStore, mayCall, messagesOf, password, refusalOf, sampleOf } from "./calls.js";
@@ -67,9 +68,7 @@ async function cluster({ isInitial = false, extraArgs = [] as readonly string[] 
   await fillStore(root);
   const third = members[2]!;
   const enableAuth = async (): Promise<void> => {
-    await root.auth.userAdd("root", { password });
-    await root.auth.userGrantRole("root", "root");
-    await root.auth.enable();
+    await enableRoot(root.auth, password);
     await root.kv.put("/skydns/local/skydns/late", '{"host":"192.0.2.1"}');
   };
   /** Resolves when its ports are open. A long election timeout keeps it from giving up on its peers on a busy host. */
@@ -287,11 +286,9 @@ test("a standby that lags behind `auth enable` lets nobody promote it while its 
 });
 
 test("a new standby of a directory admits no administrator between its snapshot and `auth enable`", async () => {
-  const backups = await makeTempDir("backups");
-  onTestFinished(backups.remove);
-  const all = await cluster({ extraArgs: [`--backup-dir=${backups.path}`] });
-  const start = (failpoints: string) =>
-    all.startThird(failpoints, [`--standby-of=${backups.path}`], [all.third]);
+  const backups = await tempPathForTest("backups");
+  const all = await cluster({ extraArgs: [`--backup-dir=${backups}`] });
+  const start = (failpoints: string) => all.startThird(failpoints, [`--standby-of=${backups}`], [all.third]);
   const call = async (path: string, body: object) =>
     JSON.stringify((await postJson(`${clientUrl(all.third)}/v3/${path}`, body)).body);
   // A first standby shows when the directory has the snapshot, and then the entry.

@@ -1,24 +1,21 @@
 /** Programs give one abort signal to all that they do. Node.js must not warn them of a memory leak. */
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { onAbort } from "../../src/base/async/on-abort.js";
-import { connect, type QuorateClient } from "../../src/client/index.js";
+import { connect } from "../../src/client/index.js";
 import { Mutex, openSession } from "../../src/client/recipes/index.js";
-import { startServer, type TestServer } from "../../src/embedded/testing.js";
+import { startServer } from "../../src/embedded/testing.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 
-let server: TestServer;
-let client: QuorateClient;
 const warnings: string[] = [];
 const note = ({ name }: Error): number => warnings.push(name);
 
-beforeAll(async () => {
-  server = await startServer();
-  client = connect({ endpoints: [server.endpoint] });
+const server = forAllTests(startServer, "stop");
+const client = forAllTests(() => connect({ endpoints: [server.endpoint] }), "close");
+beforeAll(() => {
   process.on("warning", note);
 });
-afterAll(async () => {
+afterAll(() => {
   process.off("warning", note);
-  await client.close();
-  await server.stop();
 });
 beforeEach(() => {
   warnings.length = 0;

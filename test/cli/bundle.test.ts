@@ -1,21 +1,20 @@
 import { execFile, execFileSync, spawnSync } from "node:child_process";
-import { closeSync, cpSync, mkdtempSync, openSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { closeSync, cpSync, openSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { ServerCredentials } from "@grpc/grpc-js";
-import { afterAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { PutResponse } from "../../src/gen/etcdserver.js";
 import { startFakeServer } from "../client/fake-server.js";
 import { makeCertificates } from "../support/certificates/certificates.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
+import { tempPathForSuite } from "../support/vitest/fixtures.js";
 
 const etcdctl = join(repositoryRoot, "bin/etcdctl");
 const directory = join(repositoryRoot, "dist/bundle/cli");
 const codeFile = `program-${process.version}-${process.arch}.code`;
-const folder = mkdtempSync(join(tmpdir(), "cli-bundle-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = tempPathForSuite("cli-bundle");
 
 test("V8 accepts the code cache of the build, so that a command does not compile what it uses", () => {
   const script = `

@@ -1,11 +1,11 @@
 import { execFile, spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
-import { afterAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { type RunOptions, run } from "../support/fakes/fake-host.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
+import { tempPathForSuite } from "../support/vitest/fixtures.js";
 
 async function words(argv: readonly string[], options?: RunOptions): Promise<string[]> {
   const { out } = await run(["__completeNoDesc", ...argv], options);
@@ -62,8 +62,7 @@ test("a shell that has no script is refused", async () => {
 });
 
 describe("in a real shell", () => {
-  const folder = mkdtempSync(join(tmpdir(), "completion-"));
-  afterAll(() => rmSync(folder, { recursive: true }));
+  const folder = tempPathForSuite("completion");
   writeFileSync(join(folder, "saved.db"), "");
   const env = {
     ...process.env,

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { bytesToLatin1 } from "../../src/base/bytes.js";
 import { silentLogger } from "../../src/base/logger.js";
 import { encodeNumber, revisionKey } from "../../src/core/member/replicated-state.js";
@@ -11,13 +11,9 @@ import type { RevisionStore } from "../../src/core/ports/revision-store.js";
 import { withClosedStore } from "../../src/server/data-dir/closed-store.js";
 import { type Outcome, run } from "../support/fakes/fake-host.js";
 import { storedRecords } from "../support/stored-records.js";
-import { makeTempDir, type TempDir } from "../support/temp-dir.js";
+import { tempDirForEachTest } from "../support/vitest/fixtures.js";
 
-let dataDir: TempDir;
-beforeEach(async () => {
-  dataDir = await makeTempDir("defrag-data");
-});
-afterEach(() => dataDir.remove());
+const dataDir = tempDirForEachTest("defrag-data");
 
 const store = (): string => join(dataDir.path, "member", "store");
 const defrag = (): Promise<Outcome> => run(["defrag", "--data-dir", dataDir.path], { program: "etcdutl" });

@@ -8,16 +8,11 @@ import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { beforeAll, describe, expect, test } from "vitest";
 import { connect } from "../../src/client/index.js";
-import {
-  etcdctlEnvironment,
-  etcdctlProgram,
-  etcdVersion,
-  type RealEtcd,
-  startEtcd,
-} from "../client/real-etcd.js";
+import { etcdctlEnvironment, etcdctlProgram, etcdVersion, startEtcd } from "../client/real-etcd.js";
 import { type Outcome, run } from "../support/fakes/fake-host.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 import { comparable, comparableParts, etcdctl, reason } from "./real-etcdctl.js";
 
 /** Interrupts the command after its first output. */
@@ -49,10 +44,8 @@ function withoutIds(outcome: Outcome) {
 const formats = ["simple", "json", "fields", "protobuf", "table"];
 
 describe.skipIf(!comparable)(`compared with etcdctl${reason}`, () => {
-  let etcd: RealEtcd;
-
+  const etcd = forAllTests(startEtcd, "stop");
   beforeAll(async () => {
-    etcd = await startEtcd();
     const put = (key: string, value: string) => run(["put", "--endpoints", etcd.endpoint, "--", key, value]);
     await put("a", "1");
     await put("a", 'with "quotes", <html> & é\u2028\t\n');
@@ -62,7 +55,6 @@ describe.skipIf(!comparable)(`compared with etcdctl${reason}`, () => {
     await run(["del", "watched", "--endpoints", etcd.endpoint]);
     await run(["txn", "--endpoints", etcd.endpoint], { stdin: '\nput "bin\\x00\\xff" "\\x80\\x01"\n\n\n' });
   });
-  afterAll(() => etcd.stop());
 
   async function compare(argv: readonly string[], stdin?: string): Promise<void> {
     const whole = [`--endpoints=${etcd.endpoint}`, ...argv];
@@ -296,11 +288,7 @@ describe.skipIf(!comparable)(`compared with etcdctl${reason}`, () => {
 const anyReason = etcdVersion === undefined ? " (skipped: no etcd here)" : "";
 
 describe.skipIf(etcdVersion === undefined)(`against any real etcd${anyReason}`, () => {
-  let etcd: RealEtcd;
-  beforeAll(async () => {
-    etcd = await startEtcd();
-  });
-  afterAll(() => etcd.stop());
+  const etcd = forAllTests(startEtcd, "stop");
 
   test("put --ttl creates a lease, prints its id, and attaches the key to it", async () => {
     const at = `--endpoints=${etcd.endpoint}`;

@@ -3,17 +3,13 @@ import { execFile } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { run } from "../support/fakes/fake-host.js";
 import { findProgram } from "../support/processes/server-binary.js";
-import { makeTempDir, type TempDir } from "../support/temp-dir.js";
 import { goTool } from "../support/tools/go-tools.js";
+import { tempDirForAllTests } from "../support/vitest/fixtures.js";
 
-let directory: TempDir;
-beforeAll(async () => {
-  directory = await makeTempDir("etcdutl");
-});
-afterAll(() => directory.remove());
+const directory = tempDirForAllTests("etcdutl");
 
 const utl = (...argv: string[]) => run(argv, { program: "etcdutl" });
 

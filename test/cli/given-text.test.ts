@@ -1,14 +1,10 @@
 /** Files and pipes from any editor and shell: commands, transactions and passwords in them are understood, values are kept. */
-import { afterAll, beforeAll, expect, test } from "vitest";
-import type { RealEtcd } from "../client/real-etcd.js";
+import { expect, test } from "vitest";
 import { type RunOptions, run } from "../support/fakes/fake-host.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 import { startQuorate } from "./one-quorate.js";
 
-let member: RealEtcd;
-beforeAll(async () => {
-  member = await startQuorate();
-});
-afterAll(() => member.stop());
+const member = forAllTests(startQuorate, "stop");
 
 async function text(line: string, options: RunOptions = {}): Promise<string> {
   const { out, error } = await run([...line.split(" "), `--endpoints=${member.endpoint}`], options);

@@ -1,22 +1,17 @@
 /** If these fail, a program works on beside the next holder of its lock, or a script takes a lost lock for a success. */
 
 import { join } from "node:path";
-import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from "vitest";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { execute } from "../../src/cli/execute.js";
-import type { QuorateClient } from "../../src/client/index.js";
-import { startServer, type TestServer } from "../../src/embedded/testing.js";
+import { startServer } from "../../src/embedded/testing.js";
 import { startProxy } from "../client/breaking-proxy.js";
 import { run } from "../support/fakes/fake-host.js";
 import { TestProcess } from "../support/processes/child-process.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 
-let server: TestServer;
-let client: QuorateClient;
-beforeAll(async () => {
-  server = await startServer();
-  client = server.client();
-});
-afterAll(() => server.stop());
+const server = forAllTests(startServer, "stop");
+const client = forAllTests(() => server.client());
 beforeEach(() => server.reset());
 
 /** Resolves when the command has printed `lines` lines. */

@@ -1,6 +1,6 @@
 /** Commands for the members of a cluster, as operators type them. */
 
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
 import type { CommandContext } from "../../src/cli/command.js";
 import { memberCommand } from "../../src/cli/commands/cluster/member.js";
@@ -10,15 +10,16 @@ import { Member } from "../../src/gen/etcdserver.js";
 import { run } from "../support/fakes/fake-host.js";
 import { ProcessCluster } from "../support/processes/process-cluster.js";
 import { requireOurBinary } from "../support/processes/server-binary.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 
-let cluster: ProcessCluster;
-beforeAll(async () => {
-  cluster = await ProcessCluster.start(requireOurBinary(), {
-    count: 3,
-    extraArgs: ["--strict-reconfig-check=false"],
-  });
-});
-afterAll(() => cluster.destroy());
+const cluster = forAllTests(
+  () =>
+    ProcessCluster.start(requireOurBinary(), {
+      count: 3,
+      extraArgs: ["--strict-reconfig-check=false"],
+    }),
+  "destroy",
+);
 
 async function ctl(line: string): Promise<string> {
   const { out, error } = await run([...line.split(" "), `--endpoints=${cluster.endpoints}`]);

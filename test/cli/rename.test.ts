@@ -1,12 +1,13 @@
 /** If these fail, a rename loses keys, ends their leases, or overwrites those of others. */
 import { randomBytes } from "node:crypto";
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { connect, type QuorateClient } from "../../src/client/index.js";
+import { beforeEach, describe, expect, test } from "vitest";
+import { connect } from "../../src/client/index.js";
 import { startProxy } from "../client/breaking-proxy.js";
-import { etcdVersion, type RealEtcd, startEtcd } from "../client/real-etcd.js";
+import { etcdVersion, startEtcd } from "../client/real-etcd.js";
 import { type Outcome, run } from "../support/fakes/fake-host.js";
 import { ProcessCluster } from "../support/processes/process-cluster.js";
 import { requireOurBinary } from "../support/processes/server-binary.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 import { startQuorate } from "./one-quorate.js";
 
 test.each([
@@ -27,18 +28,10 @@ const servers = [
 ] as const;
 
 describe.each(servers)("at a member of %s", (_name, start) => {
-  let server: RealEtcd;
-  let client: QuorateClient;
-  beforeAll(async () => {
-    server = await start();
-    client = connect({ endpoints: [server.endpoint] });
-  });
+  const server = forAllTests(start, "stop");
+  const client = forAllTests(() => connect({ endpoints: [server.endpoint] }), "close");
   beforeEach(async () => {
     await client.kv.delete("", { prefix: true });
-  });
-  afterAll(async () => {
-    await client.close();
-    await server.stop();
   });
 
   const rename = (endpoint = server.endpoint, ...flags: readonly string[]): Promise<Outcome> =>
@@ -124,21 +117,17 @@ describe.each(servers)("at a member of %s", (_name, start) => {
 describe("a member with a low limit", () => {
   /** Writes the values as old/0, old/1 and so on, and renames them. */
   async function renameAt(flag: string, sizes: readonly number[]) {
-    const cluster = await ProcessCluster.start(requireOurBinary(), { count: 1, extraArgs: [flag] });
-    try {
-      const [endpoint] = cluster.endpoints as [string];
-      await using client = connect({ endpoints: [endpoint] });
-      await Promise.all(sizes.map((size, at) => client.kv.put(`old/${at}`, randomBytes(size))));
-      const outcome = await run(["rename", `--endpoints=${endpoint}`, "old/", "new/"], {
-        program: "quorate",
-      });
-      const { count } = await client.kv.get("new/", { prefix: true, countOnly: true });
-      // Other clients can still write.
-      await client.kv.put("other", "v");
-      return { error: outcome.error, moved: Number(count) };
-    } finally {
-      await cluster.destroy();
-    }
+    await using cluster = await ProcessCluster.start(requireOurBinary(), { count: 1, extraArgs: [flag] });
+    const [endpoint] = cluster.endpoints as [string];
+    await using client = connect({ endpoints: [endpoint] });
+    await Promise.all(sizes.map((size, at) => client.kv.put(`old/${at}`, randomBytes(size))));
+    const outcome = await run(["rename", `--endpoints=${endpoint}`, "old/", "new/"], {
+      program: "quorate",
+    });
+    const { count } = await client.kv.get("new/", { prefix: true, countOnly: true });
+    // Other clients can still write.
+    await client.kv.put("other", "v");
+    return { error: outcome.error, moved: Number(count) };
   }
   const times = (count: number, size: number): readonly number[] => Array(count).fill(size);
 

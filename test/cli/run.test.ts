@@ -1,6 +1,5 @@
-import { once } from "node:events";
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
-import { type AddressInfo, createServer } from "node:net";
+import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
@@ -10,6 +9,7 @@ import { RangeStreamResponse } from "../../src/gen/etcdserver.js";
 import { KeyValue } from "../../src/gen/kv.js";
 import { startFakeServer } from "../client/fake-server.js";
 import { run, timedOut } from "../support/fakes/fake-host.js";
+import { listenOnLoopback } from "../support/network/ports.js";
 
 /** A port on which nothing listens. Commands with bad arguments fail before they connect. */
 const dead = "--endpoints=127.0.0.1:1";
@@ -282,9 +282,9 @@ describe("without a server", () => {
   });
 
   test("a port that takes connections and says nothing is named, with and without TLS", async () => {
-    const silent = createServer().listen(0, "127.0.0.1");
-    await once(silent, "listening");
-    const address = `127.0.0.1:${(silent.address() as AddressInfo).port}`;
+    const silent = createServer();
+    const port = await listenOnLoopback(silent);
+    const address = `127.0.0.1:${port}`;
     for (const endpoint of [`http://${address}`, `https://${address}`]) {
       const { error } = await timedOut(["get", "a", "--endpoints", endpoint]);
       expect(error).toContain(`deadline exceeded: ${endpoint} takes connections but does not answer`);

@@ -4,15 +4,16 @@ import { once } from "node:events";
 import { createReadStream } from "node:fs";
 import { rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { connect, type QuorateClient } from "../../src/client/index.js";
+import { describe, expect, test } from "vitest";
+import { connect } from "../../src/client/index.js";
 import { Services } from "../../src/client/recipes/index.js";
 import { startProxy } from "../client/breaking-proxy.js";
-import { etcdVersion, type RealEtcd, startEtcd } from "../client/real-etcd.js";
+import { etcdVersion, startEtcd } from "../client/real-etcd.js";
 import { type Outcome, type RunOptions, run } from "../support/fakes/fake-host.js";
+import { listenOnLoopback } from "../support/network/ports.js";
 import { makeTempDir } from "../support/temp-dir.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 
 const reason = etcdVersion === undefined ? " (skipped: no etcd here)" : "";
 const quorate = (argv: readonly string[], options: RunOptions = {}): Promise<Outcome> =>
@@ -37,17 +38,8 @@ test.each([
 });
 
 describe.skipIf(etcdVersion === undefined)(`quorate service${reason}`, () => {
-  let etcd: RealEtcd;
-  let client: QuorateClient;
-
-  beforeAll(async () => {
-    etcd = await startEtcd();
-    client = connect({ endpoints: [etcd.endpoint] });
-  });
-  afterAll(async () => {
-    await client.close();
-    await etcd.stop();
-  });
+  const etcd = forAllTests(startEtcd, "stop");
+  const client = forAllTests(() => connect({ endpoints: [etcd.endpoint] }), "close");
 
   const at = (): string => `--endpoints=${etcd.endpoint}`;
 
@@ -128,8 +120,7 @@ describe.skipIf(etcdVersion === undefined)(`quorate service${reason}`, () => {
   test("a service is found while its HTTP check passes", async () => {
     let status = 503;
     const server = createServer((_, response) => response.writeHead(status).end());
-    await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-    const { port } = server.address() as AddressInfo;
+    const port = await listenOnLoopback(server);
     const address = `127.0.0.1:${port}`;
     const url = `http://${address}/health`;
     const running = register(["web", address, `--check-http=${url}`, "--check-interval=20ms"]);

@@ -1,30 +1,23 @@
 /** `snapshot save` of a large store over a connection that breaks: what has arrived is not sent again. */
 import { stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
-import { connect, type QuorateClient } from "../../src/client/index.js";
-import { type BreakingProxy, startProxy } from "../client/breaking-proxy.js";
-import type { RealEtcd } from "../client/real-etcd.js";
+import { afterAll, beforeEach, expect, test } from "vitest";
+import { connect } from "../../src/client/index.js";
+import { startProxy } from "../client/breaking-proxy.js";
 import { run } from "../support/fakes/fake-host.js";
 import { TestProcess } from "../support/processes/child-process.js";
 import { requireOurBinary } from "../support/processes/server-binary.js";
-import { makeTempDir, type TempDir } from "../support/temp-dir.js";
+import { forAllTests, tempDirForAllTests } from "../support/vitest/fixtures.js";
 import { startQuorate } from "./one-quorate.js";
 
 const values = 24;
 const valueBytes = 1_000_000;
 const halfBytes = (values * valueBytes) / 2;
 
-let member: RealEtcd;
-let client: QuorateClient;
-let proxy: BreakingProxy;
-let directory: TempDir;
-beforeAll(async () => {
-  member = await startQuorate();
-  client = connect({ endpoints: [member.endpoint] });
-  proxy = await startProxy(member.endpoint);
-  directory = await makeTempDir("snapshot-save");
-});
+const member = forAllTests(startQuorate);
+const client = forAllTests(() => connect({ endpoints: [member.endpoint] }));
+const proxy = forAllTests(() => startProxy(member.endpoint));
+const directory = tempDirForAllTests("snapshot-save");
 beforeEach(async () => {
   for (let key = 0; key < values; key++) await client.kv.put(`k${key}`, Buffer.alloc(valueBytes, key));
 });
@@ -32,7 +25,6 @@ afterAll(async () => {
   proxy?.stop();
   await client?.close();
   await member?.stop();
-  await directory?.remove();
 });
 
 const command = (path: string) => ["snapshot", "save", path, `--endpoints=${proxy.endpoint}`];

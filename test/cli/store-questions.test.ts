@@ -1,19 +1,16 @@
 /** What operators ask on a bad day: what fills the store, why it is slow, and whether a deleted key can come back. */
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { checklistAdvice } from "../../src/diagnosis/checklist-advice.js";
 import type { ClusterView, MemberPace, Problem } from "../../src/diagnosis/cluster-view.js";
 import { problemsOf } from "../../src/diagnosis/problems.js";
-import { startServer, type TestServer } from "../../src/embedded/testing.js";
+import { startServer } from "../../src/embedded/testing.js";
 import type { Trouble } from "../../src/gen/trouble.js";
 import { safeguardsOf } from "../../src/server/safeguards.js";
 import { configOf } from "../server/flags/loaded.js";
 import { type Outcome, run } from "../support/fakes/fake-host.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 
-let server: TestServer;
-beforeAll(async () => {
-  server = await startServer();
-});
-afterAll(() => server.stop());
+const server = forAllTests(startServer, "stop");
 
 const quorate = (...args: readonly string[]): Promise<Outcome> =>
   run([...args, `--endpoints=${server.endpoint}`], { program: "quorate" });

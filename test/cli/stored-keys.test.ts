@@ -24,12 +24,11 @@ import { ArchivedMember } from "../support/fakes/archived-member.js";
 import { MemoryBucket } from "../support/network/memory-bucket.js";
 import { TestProcess } from "../support/processes/child-process.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
-import { makeTempDir, type TempDir } from "../support/temp-dir.js";
+import { tempDirForEachTest } from "../support/vitest/fixtures.js";
 
-let scratch: TempDir;
 let logged: string;
-beforeEach(async () => {
-  scratch = await makeTempDir("scratch");
+const scratch = tempDirForEachTest("scratch");
+beforeEach(() => {
   logged = "";
 });
 afterEach(async () => {
@@ -37,7 +36,6 @@ afterEach(async () => {
   vi.restoreAllMocks();
   await backupThread.stop();
   expect(await readdir(scratch.path)).toEqual([]);
-  await scratch.remove();
 });
 
 const bytes = (text: string) => Buffer.from(text, "latin1");

@@ -178,28 +178,24 @@ describe("a running etcd", () => {
   }
 
   test(title, async () => {
-    const cluster = await startMixed(etcd, 1, 3);
-    try {
-      const [first, second, third] = cluster.plans as [MemberPlan, MemberPlan, MemberPlan];
-      await cluster.clientOf(first).kv.put("key", "value");
-      const check = ["takeover", `--endpoints=${clientEndpoint(first)}`, "--check"];
-      const found = await run(check, { program: "quorate" });
-      expect(found.out.toString()).toMatch(
-        /m1: etcd 3\.7\.\d+, .*, leader\n1 key, without users, no alarm\nNothing blocks a migration.\nWarning: .*etcdbrctl/,
-      );
-      const there = await replace(cluster, [first, second], ["quorate server", requireOurBinary()]);
-      expect(there).toMatch(
-        /m2 has a vote\..*m1.*\nm2 leads\.\nComparing.* m1 and m2 .*\nm1 is removed\..*\nAll members are new\./,
-      );
-      const { limits } = cluster.clientOf(second);
-      await limits.set({ prefix: "a" }, { keys: 5 });
-      const back = ["takeover", `--endpoints=${clientEndpoint(second)}`, "--back", "--check"];
-      expect((await run(back, { program: "quorate" })).error).toContain("etcd has no usage limits");
-      await limits.remove({ prefix: "a" });
-      await replace(cluster, [second, third], ["etcd", etcd], "--back");
-    } finally {
-      await cluster.destroy();
-    }
+    await using cluster = await startMixed(etcd, 1, 3);
+    const [first, second, third] = cluster.plans as [MemberPlan, MemberPlan, MemberPlan];
+    await cluster.clientOf(first).kv.put("key", "value");
+    const check = ["takeover", `--endpoints=${clientEndpoint(first)}`, "--check"];
+    const found = await run(check, { program: "quorate" });
+    expect(found.out.toString()).toMatch(
+      /m1: etcd 3\.7\.\d+, .*, leader\n1 key, without users, no alarm\nNothing blocks a migration.\nWarning: .*etcdbrctl/,
+    );
+    const there = await replace(cluster, [first, second], ["quorate server", requireOurBinary()]);
+    expect(there).toMatch(
+      /m2 has a vote\..*m1.*\nm2 leads\.\nComparing.* m1 and m2 .*\nm1 is removed\..*\nAll members are new\./,
+    );
+    const { limits } = cluster.clientOf(second);
+    await limits.set({ prefix: "a" }, { keys: 5 });
+    const back = ["takeover", `--endpoints=${clientEndpoint(second)}`, "--back", "--check"];
+    expect((await run(back, { program: "quorate" })).error).toContain("etcd has no usage limits");
+    await limits.remove({ prefix: "a" });
+    await replace(cluster, [second, third], ["etcd", etcd], "--back");
   });
 });
 

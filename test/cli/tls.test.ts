@@ -1,5 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ServerCredentials } from "@grpc/grpc-js";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -8,8 +7,9 @@ import { RangeResponse } from "../../src/gen/etcdserver.js";
 import { type FakeServer, startFakeServer } from "../client/fake-server.js";
 import { makeCertificates } from "../support/certificates/certificates.js";
 import { run, timedOut } from "../support/fakes/fake-host.js";
+import { tempPathForSuite } from "../support/vitest/fixtures.js";
 
-const folder = mkdtempSync(join(tmpdir(), "cli-tls-"));
+const folder = tempPathForSuite("cli-tls");
 const [known, marked, stranger] = ["ca.crt", "marked.crt", "stranger.crt"].map((name) =>
   join(folder, name),
 ) as [string, string, string];
@@ -25,7 +25,6 @@ beforeAll(async () => {
 });
 afterAll(() => {
   server.stop();
-  rmSync(folder, { recursive: true });
 });
 
 const get = (scheme: string, ...flags: string[]) =>

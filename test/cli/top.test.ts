@@ -1,6 +1,5 @@
 import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { type AddressInfo, createServer } from "node:net";
+import { createServer } from "node:net";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { expect, test } from "vitest";
@@ -11,7 +10,7 @@ import type { CliHost } from "../../src/cli/host.js";
 import { openSession } from "../../src/cli/session.js";
 import { startCluster, startServer, type TestServer } from "../../src/embedded/testing.js";
 import { type Outcome, run } from "../support/fakes/fake-host.js";
-import { freePorts } from "../support/network/ports.js";
+import { freePorts, listenOnLoopback } from "../support/network/ports.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
 
 test("top shows each member that answers, also without a majority, and names the others", async () => {
@@ -159,13 +158,9 @@ test.each([
   ["why", 5],
 ])("%s exits with status %i when it is interrupted while no member answers", async (command, exitCode) => {
   const interrupted = new AbortController();
-  const silent = createServer(() => interrupted.abort()).listen(0, "127.0.0.1");
-  await once(silent, "listening");
-  const argv = [
-    command,
-    `--endpoints=127.0.0.1:${(silent.address() as AddressInfo).port}`,
-    "--command-timeout=10m",
-  ];
+  const silent = createServer(() => interrupted.abort());
+  const port = await listenOnLoopback(silent);
+  const argv = [command, `--endpoints=127.0.0.1:${port}`, "--command-timeout=10m"];
   const outcome = await run(argv, { program: "quorate", interrupt: interrupted.signal });
   expect(outcome).toMatchObject({ exitCode, error: "" });
   silent.close();

@@ -1,25 +1,23 @@
 /** Ids, names and prefixes come from other users of the cluster. If this fails, they can control an operator's terminal or shell. */
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { beforeAll, expect, test } from "vitest";
 import { problemText } from "../../src/cli/top/plain-table.js";
 import { problemsOf } from "../../src/diagnosis/problems.js";
-import type { RealEtcd } from "../client/real-etcd.js";
 import { run } from "../support/fakes/fake-host.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 import { startQuorate } from "./one-quorate.js";
 
 const text = "a\x1b[2J\nb\x9b";
 const escaped = "a\\x1b[2J\\x0ab\\u009b";
 
-let member: RealEtcd;
 const quorate = (...argv: readonly string[]) =>
   run([...argv, `--endpoints=${member.endpoint}`], { program: "quorate" });
 
+const member = forAllTests(startQuorate, "stop");
 beforeAll(async () => {
-  member = await startQuorate();
   await quorate("reboot", "lock", text);
   await quorate("put", "/skydns/local/skydns/shop/a", JSON.stringify({ host: text, port: 80 }));
   await quorate("limit", "set", "prefix", text, "--keys=1");
 });
-afterAll(() => member.stop());
 
 test.each([
   "reboot status",

@@ -1,19 +1,19 @@
 /** A member that is cut off from the others must not keep its clients: the others still serve. */
-import { afterEach, beforeEach, expect, test } from "vitest";
-import type { QuorateClient } from "../../src/client/index.js";
+import { beforeEach, expect, test } from "vitest";
 import { Election, Mutex, openSession } from "../../src/client/recipes/index.js";
-import { startCluster, type TestCluster } from "../../src/embedded/testing.js";
+import { startCluster } from "../../src/embedded/testing.js";
+import { forEachTest } from "../support/vitest/fixtures.js";
 
-let cluster: TestCluster;
-let client: QuorateClient;
 /** For a call at a member that serves: the others may have to elect a leader first. */
 const patient = { timeoutMs: 30_000 };
+const cluster = forEachTest(
+  () => startCluster({ flags: { electionTimeout: 500, heartbeatInterval: 50 } }),
+  "stop",
+);
+const client = forEachTest(() => cluster.client({ balance: "ordered", timeouts: { callMs: 3_000 } }));
 beforeEach(async () => {
-  cluster = await startCluster({ flags: { electionTimeout: 500, heartbeatInterval: 50 } });
-  client = cluster.client({ balance: "ordered", timeouts: { callMs: 3_000 } });
   await client.kv.put("before", "1");
 });
-afterEach(() => cluster.stop());
 
 /** Cuts off the member that the client uses. */
 function cutOff(): void {

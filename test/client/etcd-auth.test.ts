@@ -1,26 +1,23 @@
 /** Tokens that become too old with every change of users and roles (JWT), against a real etcd. */
 import { randomBytes } from "node:crypto";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { connect } from "../../src/client/index.js";
+import { tempPathForSuite } from "../support/vitest/fixtures.js";
 import { etcdVersion, type RealEtcd, startEtcd } from "./real-etcd.js";
 
 const reason = etcdVersion === undefined ? " (skipped: no etcd here)" : "";
 
 describe.skipIf(etcdVersion === undefined)(`JSON web tokens${reason}`, () => {
-  const directory = mkdtempSync(join(tmpdir(), "quorate-jwt-"));
+  const directory = tempPathForSuite("jwt");
   let etcd: RealEtcd;
   beforeAll(async () => {
     const key = join(directory, "key");
     writeFileSync(key, randomBytes(32));
     etcd = await startEtcd([`--auth-token=jwt,sign-method=HS256,priv-key=${key},ttl=5m`]);
   });
-  afterAll(async () => {
-    await etcd.stop();
-    rmSync(directory, { recursive: true });
-  });
+  afterAll(() => etcd.stop());
 
   test("calls, watches and leases go on after each change of the users", async () => {
     await using admin = connect({ endpoints: [etcd.endpoint], auth: { user: "root", password: "secret" } });

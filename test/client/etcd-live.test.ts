@@ -1,21 +1,14 @@
 /** Live copies of a real etcd. Before 3.4.25 and 3.5.8, its progress notifications can overtake events. */
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { connect, type QuorateClient } from "../../src/client/index.js";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { connect } from "../../src/client/index.js";
 import { freePorts } from "../support/network/ports.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 import { startProxy } from "./breaking-proxy.js";
-import { etcdVersion, type RealEtcd, startEtcd } from "./real-etcd.js";
+import { etcdVersion, startEtcd } from "./real-etcd.js";
 
 describe.skipIf(etcdVersion === undefined)("live copies of etcd", () => {
-  let etcd: RealEtcd;
-  let client: QuorateClient;
-  beforeAll(async () => {
-    etcd = await startEtcd();
-    client = connect({ endpoints: [etcd.endpoint] });
-  });
-  afterAll(async () => {
-    await client.close();
-    await etcd.stop();
-  });
+  const etcd = forAllTests(startEtcd, "stop");
+  const client = forAllTests(() => connect({ endpoints: [etcd.endpoint] }), "close");
 
   test("`fresh` means that each earlier write is there, though others write too", async () => {
     await using writer = connect({ endpoints: [etcd.endpoint] });

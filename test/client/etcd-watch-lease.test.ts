@@ -1,26 +1,22 @@
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { connect, GrpcCode, type QuorateClient, type WatchEvent } from "../../src/client/index.js";
+import { describe, expect, test } from "vitest";
+import { connect, GrpcCode, type WatchEvent } from "../../src/client/index.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 import { startProxy } from "./breaking-proxy.js";
-import { etcdVersion, type RealEtcd, startEtcd } from "./real-etcd.js";
+import { etcdVersion, startEtcd } from "./real-etcd.js";
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 const reason = etcdVersion === undefined ? " (skipped: no etcd here)" : "";
 
 describe.skipIf(etcdVersion === undefined)(`watches and leases against a real etcd${reason}`, () => {
-  let etcd: RealEtcd;
-  let client: QuorateClient;
-
-  beforeAll(async () => {
-    etcd = await startEtcd(["--experimental-watch-progress-notify-interval=1s"]).catch(() =>
-      startEtcd(["--watch-progress-notify-interval=1s"]),
-    );
-    // A thousand calls at once can take longer than the default limits on a loaded machine.
-    client = connect({ endpoints: [etcd.endpoint] });
-  });
-  afterAll(async () => {
-    await client.close();
-    await etcd.stop();
-  });
+  const etcd = forAllTests(
+    () =>
+      startEtcd(["--experimental-watch-progress-notify-interval=1s"]).catch(() =>
+        startEtcd(["--watch-progress-notify-interval=1s"]),
+      ),
+    "stop",
+  );
+  // A thousand calls at once can take longer than the default limits on a loaded machine.
+  const client = forAllTests(() => connect({ endpoints: [etcd.endpoint] }), "close");
 
   const shown = ({ type, kv, prevKv }: WatchEvent): string =>
     `${type} ${text(kv.key)}=${text(kv.value)}${prevKv === undefined ? "" : ` was ${text(prevKv.value)}`}`;

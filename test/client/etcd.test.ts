@@ -1,24 +1,16 @@
 import { createHash } from "node:crypto";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { compare, connect, del, GrpcCode, get, put, type QuorateClient } from "../../src/client/index.js";
+import { describe, expect, test } from "vitest";
+import { compare, connect, del, GrpcCode, get, put } from "../../src/client/index.js";
 import { isAtLeast } from "../support/processes/server-binary.js";
-import { etcdVersion, type RealEtcd, startEtcd } from "./real-etcd.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
+import { etcdVersion, startEtcd } from "./real-etcd.js";
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 const reason = etcdVersion === undefined ? " (skipped: no etcd here)" : "";
 
 describe.skipIf(etcdVersion === undefined)(`against a real etcd${reason}`, () => {
-  let etcd: RealEtcd;
-  let client: QuorateClient;
-
-  beforeAll(async () => {
-    etcd = await startEtcd();
-    client = connect({ endpoints: [etcd.endpoint] });
-  });
-  afterAll(async () => {
-    await client.close();
-    await etcd.stop();
-  });
+  const etcd = forAllTests(startEtcd, "stop");
+  const client = forAllTests(() => connect({ endpoints: [etcd.endpoint] }), "close");
 
   test("put, get and delete work with any bytes, and prevKv returns the previous pair", async () => {
     const value = Uint8Array.of(0, 0xff, 0x0a, 0x80);

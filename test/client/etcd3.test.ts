@@ -1,16 +1,13 @@
 /** Programs written for npm's `etcd3` run with that package and with `quorate/etcd3`, and must do the same. */
 import { once } from "node:events";
 import * as original from "etcd3";
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
 import * as ours from "../../src/client/etcd3/index.js";
-import { startServer, type TestServer } from "../../src/embedded/testing.js";
+import { startServer } from "../../src/embedded/testing.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 import { packages, run } from "./etcd3-script.js";
 
-let server: TestServer;
-beforeAll(async () => {
-  server = await startServer();
-});
-afterAll(() => server.stop());
+const server = forAllTests(startServer, "stop");
 beforeEach(() => server.reset());
 
 const both = [

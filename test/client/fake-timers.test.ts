@@ -2,11 +2,11 @@
 
 import "../support/vitest/own-modules.js";
 import { createServer } from "node:http2";
-import type { AddressInfo } from "node:net";
 import { afterEach, expect, test, vi } from "vitest";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { connect } from "../../src/client/index.js";
 import { PutResponse, ResponseHeader } from "../../src/gen/etcdserver.js";
+import { listenOnLoopback } from "../support/network/ports.js";
 
 const sources = new URL("../../src/", import.meta.url).pathname;
 
@@ -28,8 +28,8 @@ test("calls work while a test has stopped all timers", async () => {
     stream.on("wantTrailers", () => stream.sendTrailers({ "grpc-status": "0" }));
     stream.resume().on("end", () => stream.end(Buffer.concat([head, message])));
   });
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const endpoint = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const port = await listenOnLoopback(server);
+  const endpoint = `127.0.0.1:${port}`;
 
   vi.useFakeTimers({
     toFake: ["Date", "performance", "queueMicrotask", "setImmediate", "setInterval", "setTimeout"],

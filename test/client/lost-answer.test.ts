@@ -1,6 +1,5 @@
 /** What the error of a write says when the server took the request and its answer did not arrive. */
 import { createServer, type Http2Server, type IncomingHttpHeaders, type ServerHttp2Stream } from "node:http2";
-import type { AddressInfo } from "node:net";
 import { afterEach, expect, test, vi } from "vitest";
 import { connect, GrpcCode, type QuorateClient, QuorateClientError } from "../../src/client/index.js";
 import { clientLimits } from "../../src/client/limits.js";
@@ -9,6 +8,7 @@ import { startServer } from "../../src/embedded/testing.js";
 import { noConnection } from "../../src/http2/rpc.js";
 import { unlimitedAccount } from "../../src/memory/budget.js";
 import { passingShortage } from "../../src/memory/data-limit.js";
+import { listenOnLoopback } from "../support/network/ports.js";
 
 const opened: { stop(): void }[] = [];
 afterEach(() => {
@@ -29,8 +29,8 @@ async function clientOf(answer: Answer): Promise<QuorateClient> {
     // Five bytes precede each message.
     stream.on("end", () => answer(stream, headers, bytes - 5));
   });
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const client = connect({ endpoints: [`127.0.0.1:${(server.address() as AddressInfo).port}`] });
+  const port = await listenOnLoopback(server);
+  const client = connect({ endpoints: [`127.0.0.1:${port}`] });
   opened.push({ stop: () => void client.close().then(() => server.close()) });
   return client;
 }

@@ -1,16 +1,11 @@
 /** A prefix that is read in pages. A failure means that a program would miss keys, get some twice, or see a state that never existed. */
-import { afterAll, beforeAll, expect, test } from "vitest";
-import { GrpcCode, type PagesOptions, put, type QuorateClient } from "../../src/client/index.js";
+import { expect, test } from "vitest";
+import { GrpcCode, type PagesOptions, put } from "../../src/client/index.js";
 import { startServer } from "../../src/embedded/testing.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 
-let server: Awaited<ReturnType<typeof startServer>>;
-let client: QuorateClient;
-
-beforeAll(async () => {
-  server = await startServer();
-  client = server.client();
-});
-afterAll(() => server[Symbol.asyncDispose]());
+const server = forAllTests(startServer, "stop");
+const client = forAllTests(() => server.client());
 
 const twoKeys = { firstPageKeys: 2, pageKeysMax: 2 };
 

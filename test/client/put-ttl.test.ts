@@ -1,19 +1,15 @@
 /** A put with a TTL. If these fail, keys stay for ever, vanish early, or leave leases behind. */
-import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { QuorateClient } from "../../src/client/client.js";
 import type { Connection } from "../../src/client/connection/connection.js";
 import { GrpcConnection } from "../../src/client/connection/grpc-connection.js";
 import { GrpcCode, put, QuorateClientError } from "../../src/client/index.js";
-import { startServer, type TestServer } from "../../src/embedded/testing.js";
+import { startServer } from "../../src/embedded/testing.js";
 import { connectGrpc } from "../../src/http2/client/client.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 
-let server: TestServer;
-let client: QuorateClient;
-beforeAll(async () => {
-  server = await startServer();
-  client = server.client();
-});
-afterAll(() => server.stop());
+const server = forAllTests(startServer, "stop");
+const client = forAllTests(() => server.client());
 beforeEach(() => server.reset());
 
 const leaseCount = async (): Promise<number> => (await client.leases.list()).leases.length;

@@ -1,24 +1,21 @@
 /** A frozen member keeps its connections open. Its clients must not wait for their deadlines, and must not send a write twice. */
-import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from "vitest";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { connect, type QuorateClient } from "../../src/client/index.js";
-import { startServer, type TestServer } from "../../src/embedded/testing.js";
+import { startServer } from "../../src/embedded/testing.js";
 import { AuthenticateResponse, RangeResponse } from "../../src/gen/etcdserver.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 import { type BreakingProxy, startProxy } from "./breaking-proxy.js";
 import { startFakeServer } from "./fake-server.js";
 
 const invalidToken = { code: 16, details: "etcdserver: invalid auth token" };
 
-let server: TestServer;
 /** Two ways to the server stand for two members. The client uses the first. */
 let first: BreakingProxy;
 let second: BreakingProxy;
 let client: QuorateClient;
 
-beforeAll(async () => {
-  server = await startServer();
-});
-afterAll(() => server.stop());
+const server = forAllTests(startServer, "stop");
 beforeEach(async () => {
   await server.reset();
   const target = server.endpoint.replace("http://", "");

@@ -2,10 +2,9 @@
 
 import "../support/vitest/own-modules.js";
 import { X509Certificate } from "node:crypto";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
-import { type AddressInfo, createServer as createNetServer } from "node:net";
-import { tmpdir } from "node:os";
+import { createServer as createNetServer } from "node:net";
 import { join } from "node:path";
 import { ServerCredentials } from "@grpc/grpc-js";
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
@@ -14,9 +13,11 @@ import type { ConnectOptions, QuorateClient } from "../../src/client/index.js";
 import { PutResponse, RangeResponse } from "../../src/gen/etcdserver.js";
 import { readSystemCas } from "../../src/tls/trusted-cas.js";
 import { type Authority, type KeyPair, makeAuthority } from "../support/certificates/certificates.js";
+import { listenOnLoopback } from "../support/network/ports.js";
+import { tempPathForSuite } from "../support/vitest/fixtures.js";
 import { type FakeServer, startFakeServer } from "./fake-server.js";
 
-const folder = mkdtempSync(join(tmpdir(), "client-tls-"));
+const folder = tempPathForSuite("client-tls");
 const path = (name: string): string => join(folder, name);
 const localhost = "subjectAltName=IP:127.0.0.1,DNS:localhost";
 const variables = [
@@ -41,7 +42,6 @@ beforeAll(() => {
 afterAll(() => {
   authority.close();
   other.close();
-  rmSync(folder, { recursive: true });
 });
 
 const opened: { stop(): void }[] = [];
@@ -186,9 +186,9 @@ describe("without waiting for the deadline, a call fails if", () => {
 
   test("the endpoint is for TLS, and the server answers without it", async () => {
     const plain = createServer();
-    await new Promise<void>((resolve) => plain.listen(0, "127.0.0.1", resolve));
+    const port = await listenOnLoopback(plain);
     opened.push({ stop: () => void plain.close() });
-    const failure = await write(`127.0.0.1:${(plain.address() as AddressInfo).port}`, {});
+    const failure = await write(`127.0.0.1:${port}`, {});
     expect(failure).toMatchObject({ ...refused, problem: "plain-server" });
   });
 
@@ -220,9 +220,9 @@ describe("a call waits for a server that may come up, and names TLS at its deadl
       socket.on("error", () => {});
       socket.once("data", () => ends++ < endsMax && socket.destroy());
     });
-    await new Promise<void>((resolve) => closing.listen(0, "127.0.0.1", resolve));
+    const port = await listenOnLoopback(closing);
     opened.push({ stop: () => void closing.close() });
-    const client = await open([`https://127.0.0.1:${(closing.address() as AddressInfo).port}`], {});
+    const client = await open([`https://127.0.0.1:${port}`], {});
     await expect(client.kv.put("k", "v", { timeoutMs })).rejects.toMatchObject({
       ...late,
       problem: "plain-server",

@@ -1,5 +1,5 @@
 /** If these fail, a misspelled option is ignored in silence, or a correct program prints warnings. */
-import { afterAll, beforeAll, beforeEach, expect, test, vi } from "vitest";
+import { beforeEach, expect, test, vi } from "vitest";
 import {
   compare,
   connect,
@@ -22,7 +22,8 @@ import {
 } from "../../src/client/recipes/index.js";
 import type { PromoteOptions } from "../../src/client/services/standby.js";
 import { type CallOptionName, type NamesOf, unknownOptionCode } from "../../src/client/unknown-options.js";
-import { startServer, type TestServer } from "../../src/embedded/testing.js";
+import { startServer } from "../../src/embedded/testing.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 
 /** The options of a call are those of its parameters that have a `signal`. */
 type WithSignal<Parameter> = Parameter extends unknown
@@ -51,13 +52,8 @@ type Nothing<Names extends never> = Names;
 type _Missing = Nothing<Exclude<NamesOf<AnyOptions>, CallOptionName>>;
 type _Surplus = Nothing<Exclude<CallOptionName, NamesOf<AnyOptions>>>;
 
-let server: TestServer;
-let client: QuorateClient;
-beforeAll(async () => {
-  server = await startServer();
-  client = server.client();
-});
-afterAll(() => server.stop());
+const server = forAllTests(startServer, "stop");
+const client = forAllTests(() => server.client());
 
 let warnings: string[];
 beforeEach(() => {

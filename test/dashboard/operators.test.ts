@@ -1,17 +1,14 @@
-/** What operators change in the dashboard. If these fail, somebody destroys data without a question, or cannot repair a cluster. */
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { afterAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { failpoints } from "../../src/base/etcd/failpoint.js";
 import { Services } from "../../src/client/recipes/index.js";
 import { noticedMs } from "../../src/core/apply/request-times.js";
 import { startCluster } from "../../src/embedded/testing.js";
+import { tempPathForSuite } from "../support/vitest/fixtures.js";
 import { phone, useDashboard } from "./browser.js";
 
-const folder = mkdtempSync(join(tmpdir(), "operators-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = tempPathForSuite("operators");
 const dashboard = useDashboard({ enableDashboard: true, bcryptCost: 4, auditLog: join(folder, "audit.log") });
 
 test("a member is added with the settings to start it, and removed after a question", async () => {

@@ -1,7 +1,7 @@
 /** Running members and `quorate why`. If this fails, a cluster stops one day without a warning, or `why` blames the network. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { connect } from "../../src/client/index.js";
 import { startServer } from "../../src/embedded/testing.js";
 import { renewalMsMax } from "../../src/server/tls/certificate-files.js";
@@ -16,13 +16,9 @@ import {
 } from "../support/certificates/built-certificates.js";
 import { whyAt } from "../support/manual/advice.js";
 import { freePorts } from "../support/network/ports.js";
-import { makeTempDir, type TempDir } from "../support/temp-dir.js";
+import { tempDirForAllTests } from "../support/vitest/fixtures.js";
 
-let directory: TempDir;
-beforeAll(async () => {
-  directory = await makeTempDir("expiry");
-});
-afterAll(() => directory.remove());
+const directory = tempDirForAllTests("expiry");
 
 type Days = NonNullable<Plan["days"]>;
 const [ending, fresh, ended]: readonly [Days, Days, Days] = [

@@ -1,8 +1,8 @@
 import { once } from "node:events";
-import { type AddressInfo, createServer } from "node:net";
+import { createServer } from "node:net";
 import { afterEach, expect, test } from "vitest";
 import { QuorateServer, type ServerOptions, startServer } from "../../src/embedded/server.js";
-import { freePorts } from "../support/network/ports.js";
+import { freePorts, listenOnLoopback } from "../support/network/ports.js";
 import { makeTempDir, type TempDir } from "../support/temp-dir.js";
 
 const anyPort = "http://127.0.0.1:0";
@@ -60,9 +60,8 @@ test("a server that is stopped during its start does not go on", async () => {
 });
 
 test("a server that cannot start leaves nothing open, so the next attempt succeeds", async () => {
-  const other = createServer().listen(0, "127.0.0.1");
-  await once(other, "listening");
-  const { port } = other.address() as AddressInfo;
+  const other = createServer();
+  const port = await listenOnLoopback(other);
   const [peerPort] = await freePorts(1);
   const flags = {
     dataDir: await dataDir(),

@@ -15,8 +15,8 @@ import {
   RunningMember,
 } from "../support/processes/cluster.js";
 import { repositoryRoot, requireOurBinary } from "../support/processes/server-binary.js";
-import { makeTempDir } from "../support/temp-dir.js";
 import { condaTool } from "../support/tools/conda.js";
+import { tempPathForTest } from "../support/vitest/fixtures.js";
 
 function start(
   plans: readonly MemberPlan[],
@@ -102,9 +102,8 @@ describeInOwnNetwork(
       { flags: ["--backup-dir=s3://id:hunter2@bucket"], error: "invalid bucket URL" },
       { flags: ["--standby-of=s3://id:hunter2@bucket"], error: "invalid bucket URL" },
     ])("$flags stops the start", async ({ flags, error }) => {
-      const directory = await makeTempDir("bucket");
-      onTestFinished(directory.remove);
-      const { code, stderr } = await runToEnd(requireOurBinary().path, flags, { cwd: directory.path });
+      const directory = await tempPathForTest("bucket");
+      const { code, stderr } = await runToEnd(requireOurBinary().path, flags, { cwd: directory });
       expect(stderr).toContain(error);
       expect(stderr).not.toContain("hunter2");
       expect(code).toBeGreaterThan(0);

@@ -47,7 +47,7 @@ async function leaderLogged(members: readonly RunningMember[], text: string): Pr
 
 test("the wrong member is named, also while it leads, and all work again when it is repaired", async () => {
   const binary = requireOurBinary();
-  const plan = await planCluster(3);
+  await using plan = await planCluster(3);
   const initialMembers = plan.members;
   const [good, other, bad] = initialMembers as [MemberPlan, MemberPlan, MemberPlan];
   const started: RunningMember[] = [];
@@ -131,6 +131,5 @@ test("the wrong member is named, also while it leads, and all work again when it
     expect(await corruptMembers(client)).toEqual([]);
   } finally {
     await Promise.all(started.map(({ process }) => process.kill()));
-    await plan.directory.remove();
   }
 });

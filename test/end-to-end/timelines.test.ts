@@ -5,13 +5,12 @@
 import { Resolver } from "node:dns/promises";
 import { cpSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, expect, test } from "vitest";
 import { run } from "../support/fakes/fake-host.js";
 import { advised, type } from "../support/manual/advice.js";
 import { freePorts } from "../support/network/ports.js";
 import {
   advertisedPeerUrl,
-  type ClusterPlan,
   clientEndpoint,
   type MemberPlan,
   planCluster,
@@ -19,18 +18,15 @@ import {
   startMember,
 } from "../support/processes/cluster.js";
 import { requireOurBinary } from "../support/processes/server-binary.js";
+import { forEachTest } from "../support/vitest/fixtures.js";
 import { longTest } from "../support/vitest/long-test.js";
 
 const binary = requireOurBinary();
-let plan: ClusterPlan;
 const running = new Map<MemberPlan, RunningMember>();
-beforeEach(async () => {
-  plan = await planCluster(3);
-});
+const plan = forEachTest(() => planCluster(3), Symbol.asyncDispose);
 afterEach(async () => {
   await Promise.all([...running.values()].map((member) => member.process.kill()));
   running.clear();
-  await plan.directory.remove();
 });
 
 const start = (...members: readonly MemberPlan[]): void => {

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { connect, type QuorateClient } from "../../src/client/index.js";
 import { etcdctlProgram, etcdctlVersion } from "../client/real-etcd.js";
 import { type KeyPair, makeAuthority } from "../support/certificates/certificates.js";
+import { enableRoot } from "../support/clients/enable-auth.js";
 import { TestProcess } from "../support/processes/child-process.js";
 import { planCluster, type RunningMember, startMember } from "../support/processes/cluster.js";
 import { requireOurBinary } from "../support/processes/server-binary.js";
@@ -44,9 +45,7 @@ beforeAll(async () => {
   await Promise.all(members.map((member) => member.healthy()));
   const tls = { caPem: authority.ca, certPem: admin.pair.cert, keyPem: admin.pair.key };
   root = connect({ endpoints: [members[0]!.url("")], tls });
-  await root.auth.userAdd("root", { password: "pw" });
-  await root.auth.userGrantRole("root", "root");
-  await root.auth.enable();
+  await enableRoot(root.auth, "pw");
 });
 afterAll(async () => {
   await root?.close();

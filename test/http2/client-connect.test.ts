@@ -1,11 +1,12 @@
 /** How the gRPC client gets a connection and a stream. If these fail, one dead address or a busy server keeps programs out. */
 import "../support/vitest/own-modules.js";
 import { createServer, type Server } from "node:net";
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { afterEach, expect, test, vi } from "vitest";
 import { connectGrpc, type GrpcChannel, type GrpcChannelOptions } from "../../src/http2/client/client.js";
 import { HandshakeError } from "../../src/http2/client/client-connect.js";
 import { RefusedStatus, StatusCode } from "../../src/http2/rpc.js";
-import { startServer, type TestServer } from "../support/network/grpc-server.js";
+import { startServer } from "../support/network/grpc-server.js";
+import { forEachTest } from "../support/vitest/fixtures.js";
 
 const [first, second] = ["127.0.0.2", "127.0.0.1"];
 vi.mock("node:dns/promises", async (original) => ({
@@ -13,14 +14,10 @@ vi.mock("node:dns/promises", async (original) => ({
   lookup: async () => [first, second].map((address) => ({ address, family: 4 })),
 }));
 
-let server: TestServer;
 let channel: GrpcChannel | undefined;
-beforeEach(async () => {
-  server = await startServer({ concurrentStreamsMax: 2 });
-});
-afterEach(async () => {
+const server = forEachTest(() => startServer({ concurrentStreamsMax: 2 }), "close");
+afterEach(() => {
   channel?.close();
-  await server.close();
 });
 
 async function open(options: Partial<GrpcChannelOptions> = {}): Promise<GrpcChannel> {

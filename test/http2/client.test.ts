@@ -8,13 +8,8 @@ import {
   type ServerUnaryCall,
   type sendUnaryData,
 } from "@grpc/grpc-js";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import {
-  type CallEvents,
-  connectGrpc,
-  type GrpcChannel,
-  type GrpcChannelSettings,
-} from "../../src/http2/client/client.js";
+import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { type CallEvents, connectGrpc, type GrpcChannelSettings } from "../../src/http2/client/client.js";
 import { http2Limits } from "../../src/http2/limits.js";
 import { type RpcStatus, StatusCode } from "../../src/http2/rpc.js";
 import { makeCertificates } from "../support/certificates/certificates.js";
@@ -26,6 +21,8 @@ import {
   staticTls,
   type TestServer,
 } from "../support/network/grpc-server.js";
+import { listenOnLoopback } from "../support/network/ports.js";
+import { forEachTest } from "../support/vitest/fixtures.js";
 
 const channelOptions: GrpcChannelSettings & { readonly host: string } = {
   host: "127.0.0.1",
@@ -104,15 +101,11 @@ describe.each([
   ["the server of grpc-js", grpcJsServer],
 ])("against %s", (_name, start) => {
   let server: { port: number; close: () => Promise<void> };
-  let channel: GrpcChannel;
   beforeAll(async () => {
     server = await start();
   });
   afterAll(() => server.close());
-  beforeEach(async () => {
-    channel = await connectGrpc({ ...channelOptions, port: server.port });
-  });
-  afterEach(() => channel.close());
+  const channel = forEachTest(() => connectGrpc({ ...channelOptions, port: server.port }), "close");
 
   test("a call that is cancelled while it waits behind a large one harms no other call", async () => {
     const large = randomBytes(100_000);
@@ -201,18 +194,16 @@ describe.each([
 
 describe("links that break", () => {
   test("a refused connection rejects with the socket's error", async () => {
-    const probe = createServer().listen(0, "127.0.0.1");
-    await new Promise((resolve) => probe.once("listening", resolve));
-    const { port } = probe.address() as { port: number };
+    const probe = createServer();
+    const port = await listenOnLoopback(probe);
     await new Promise((resolve) => probe.close(resolve));
     await expect(connectGrpc({ ...channelOptions, port })).rejects.toMatchObject({ code: "ECONNREFUSED" });
   });
 
   test("keep-alive detects a server that has become silent", async () => {
     const settings = Buffer.of(0, 0, 0, 4, 0, 0, 0, 0, 0);
-    const silent = createServer((socket) => socket.resume().write(settings)).listen(0, "127.0.0.1");
-    await new Promise((resolve) => silent.once("listening", resolve));
-    const { port } = silent.address() as { port: number };
+    const silent = createServer((socket) => socket.resume().write(settings));
+    const port = await listenOnLoopback(silent);
     const channel = await connectGrpc({
       ...channelOptions,
       port,

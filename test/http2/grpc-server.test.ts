@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { connect } from "node:http2";
 import { setTimeout as delay } from "node:timers/promises";
 import { compressionAlgorithms, Metadata, status } from "@grpc/grpc-js";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { AssertionError } from "../../src/base/assert.js";
 import { LongMessage } from "../../src/base/protobuf/long-message.js";
 import { ProtoError } from "../../src/base/protobuf/protowire.js";
@@ -15,9 +15,9 @@ import {
   message,
   serverStream,
   startServer,
-  type TestServer,
   unary,
 } from "../support/network/grpc-server.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 import { collect, GrpcJsClient } from "./grpc-js-client.js";
 
 let lastCall: CallContext | undefined;
@@ -134,17 +134,8 @@ describe.each([
   ["plain", {}],
   ["gzip", { "grpc.default_compression_algorithm": compressionAlgorithms.gzip }],
 ])("%s", (_name, channelOptions) => {
-  let server: TestServer;
-  let client: GrpcJsClient;
-
-  beforeAll(async () => {
-    server = await startServer({ methods });
-    client = new GrpcJsClient(server.port, channelOptions);
-  });
-  afterAll(async () => {
-    client.close();
-    await server.close();
-  });
+  const server = forAllTests(() => startServer({ methods }), "close");
+  const client = forAllTests(() => new GrpcJsClient(server.port, channelOptions), "close");
 
   test("a unary call is answered, whether its handler returns a value or a promise", async () => {
     expect(await client.unary("Echo", Buffer.from("hello"))).toEqual(Buffer.from("hello"));

@@ -2,6 +2,7 @@
 import { connect, createServer, type Socket } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 import { HeldBackAddresses } from "../../src/http2/server/held-back.js";
+import { listenOnLoopback } from "../support/network/ports.js";
 
 test("a new connection waits while its address is held back, and later ones do not", async () => {
   const heldBack = new HeldBackAddresses();
@@ -11,8 +12,7 @@ test("a new connection waits while its address is held back, and later ones do n
     accepted.push(socket);
     heldBack.pass(socket, () => opened.push(socket));
   });
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const { port } = server.address() as { readonly port: number };
+  const port = await listenOnLoopback(server);
   const dial = (): void => {
     const socket = connect(port, "127.0.0.1");
     onTestFinished(() => void socket.destroy());

@@ -21,6 +21,7 @@ import {
   type TestServer,
   unary,
 } from "../support/network/grpc-server.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 import { GrpcJsClient } from "./grpc-js-client.js";
 
 interface Http2Answer {
@@ -63,15 +64,13 @@ const http: HttpHandler = (request, response) => {
 };
 
 describe("without TLS", () => {
-  let server: TestServer;
   let session: ClientHttp2Session;
-  beforeAll(async () => {
-    server = await startServer({ http });
+  const server = forAllTests(() => startServer({ http }), "close");
+  beforeAll(() => {
     session = connectHttp2(`http://127.0.0.1:${server.port}`);
   });
-  afterAll(async () => {
+  afterAll(() => {
     session.close();
-    await server.close();
   });
 
   test("HTTP/1.1 requests reach the HTTP handler", async () => {

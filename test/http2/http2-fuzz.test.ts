@@ -4,13 +4,12 @@
  */
 import { connect, createServer, type Socket } from "node:net";
 import fc from "fast-check";
-import { afterAll, beforeAll, expect, test } from "vitest";
-import { startServer, type TestServer } from "../support/network/grpc-server.js";
+import { beforeAll, expect, test } from "vitest";
+import { startServer } from "../support/network/grpc-server.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 import { runs } from "../support/vitest/runs.js";
 import { collect, GrpcJsClient } from "./grpc-js-client.js";
 
-let server: TestServer;
-let neighbour: GrpcJsClient;
 let traffic: Buffer;
 
 /** The bytes of a real client for calls of several kinds, recorded by a relay in front of the server. */
@@ -39,14 +38,10 @@ async function record(port: number): Promise<Buffer> {
   return Buffer.concat(sent);
 }
 
+const server = forAllTests(startServer, "close");
+const neighbour = forAllTests(() => new GrpcJsClient(server.port), "close");
 beforeAll(async () => {
-  server = await startServer();
-  neighbour = new GrpcJsClient(server.port);
   traffic = await record(server.port);
-});
-afterAll(async () => {
-  neighbour.close();
-  await server.close();
 });
 
 interface Change {

@@ -2,11 +2,12 @@
  * When we ping, when we close the connection, and how many pings of the peer are too many (gRPC proposals A8 and A9).
  */
 import { once } from "node:events";
-import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { connect, createServer, type Socket } from "node:net";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { GrpcChannel } from "../../src/http2/client/client.js";
 import { Keepalive, type OutageTolerance } from "../../src/http2/connection/keepalive.js";
 import { frame } from "../support/network/grpc-server.js";
+import { listenOnLoopback } from "../support/network/ports.js";
 
 const hourMs = 3_600_000;
 
@@ -71,12 +72,12 @@ describe("our own pings", () => {
       sockets.push(socket);
       socket.write(frame(0x4, 0, 0));
     });
-    await once(silent.listen(0, "127.0.0.1"), "listening");
+    const port = await listenOnLoopback(silent);
     onTestFinished(() => {
       silent.close();
       for (const socket of sockets) socket.destroy();
     });
-    const address = { host: "127.0.0.1", port: (silent.address() as AddressInfo).port };
+    const address = { host: "127.0.0.1", port };
     const timedOut = async (more: { readonly acrossCuts?: OutageTolerance }): Promise<Socket> => {
       const socket = connect(address);
       sockets.push(socket);

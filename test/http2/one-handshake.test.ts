@@ -2,25 +2,26 @@
 import { once } from "node:events";
 import { type AddressInfo, connect as connectNet } from "node:net";
 import { type ConnectionOptions, connect, createServer, type TLSSocket } from "node:tls";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, expect, test } from "vitest";
 import type { HttpHandler } from "../../src/http2/server/server-contract.js";
 import { clientTls, secureSocket } from "../../src/http2/tls/client-tls.js";
 import { connectionIdentity } from "../../src/http2/tls/connection-identity.js";
 import { clientContext } from "../../src/http2/tls/tls-context.js";
 import { makeCertificates } from "../support/certificates/certificates.js";
 import { startServer, staticTls, type TestServer } from "../support/network/grpc-server.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 
 const { ca, server: serverPair, client } = makeCertificates();
 const host = "127.0.0.1";
 const http: HttpHandler = (request, response) =>
   response.end(`name=${connectionIdentity(request.socket).commonName}`);
 
-let verifying: TestServer;
-let open: TestServer;
-beforeAll(async () => {
-  verifying = await startServer({ http, tls: { ...serverPair, ca, requestCert: true, ...staticTls } });
-  open = await startServer({ http, tls: { ...serverPair, ca, requestCert: false, ...staticTls } });
-});
+const verifying = forAllTests(() =>
+  startServer({ http, tls: { ...serverPair, ca, requestCert: true, ...staticTls } }),
+);
+const open = forAllTests(() =>
+  startServer({ http, tls: { ...serverPair, ca, requestCert: false, ...staticTls } }),
+);
 afterAll(() => Promise.all([verifying.close(), open.close()]));
 
 async function dial({ port }: TestServer, options: ConnectionOptions): Promise<TLSSocket> {

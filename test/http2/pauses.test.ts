@@ -4,21 +4,15 @@
  */
 import "../support/vitest/own-modules.js";
 import { once } from "node:events";
-import { type AddressInfo, connect, createServer } from "node:net";
+import { connect, createServer } from "node:net";
 import { connect as connectTls } from "node:tls";
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { connectGrpc } from "../../src/http2/client/client.js";
 import { makeCertificates } from "../support/certificates/certificates.js";
-import {
-  frame,
-  grpcHead,
-  preface,
-  RawPeer,
-  startServer,
-  staticTls,
-  type TestServer,
-} from "../support/network/grpc-server.js";
+import { frame, grpcHead, preface, RawPeer, startServer, staticTls } from "../support/network/grpc-server.js";
+import { listenOnLoopback } from "../support/network/ports.js";
 import { patienceMs } from "../support/patience.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 
 const timeoutMs = 100;
 
@@ -27,14 +21,14 @@ vi.mock("../../src/http2/limits.js", async (original) => {
   return { http2Limits: { ...http2Limits, handshakeTimeoutMs: 100 } };
 });
 
-let server: TestServer;
-beforeAll(async () => {
-  server = await startServer({
-    keepaliveIntervalMs: timeoutMs,
-    keepaliveTimeoutMs: timeoutMs,
-  });
-});
-afterAll(() => server.close());
+const server = forAllTests(
+  () =>
+    startServer({
+      keepaliveIntervalMs: timeoutMs,
+      keepaliveTimeoutMs: timeoutMs,
+    }),
+  "close",
+);
 
 /** Blocks the whole process, both the server and the peer. */
 function standStill(): void {
@@ -137,10 +131,10 @@ test("the answer to a client's keep-alive ping that arrived during a pause is in
       tellAnswered();
     });
   });
-  await new Promise<void>((resolve) => answering.listen(0, "127.0.0.1", resolve));
+  const port = await listenOnLoopback(answering);
   const channel = await connectGrpc({
     host: "127.0.0.1",
-    port: (answering.address() as AddressInfo).port,
+    port,
     tls: undefined,
     receiveBytesMax: 1024,
     connectTimeoutMs: 10_000,
@@ -177,11 +171,11 @@ test("a client waits for the SETTINGS of a starved server until its own connect 
     await starve();
     socket.write(frame(0x4, 0, 0));
   });
-  await once(slow.listen(0, "127.0.0.1"), "listening");
+  const port = await listenOnLoopback(slow);
   onTestFinished(() => void slow.close());
   const channel = await connectGrpc({
     host: "127.0.0.1",
-    port: (slow.address() as AddressInfo).port,
+    port,
     tls: undefined,
     receiveBytesMax: 1024,
     connectTimeoutMs: patienceMs,

@@ -1,29 +1,22 @@
 /** An answer to a ping is sent at the end of the turn, together with the responses of that turn. Only grpc-go's ping for its window waits longer. */
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { WindowPing } from "../../src/http2/connection/window-ping.js";
 import { http2Limits } from "../../src/http2/limits.js";
-import {
-  frame,
-  grpcRequest,
-  RawPeer,
-  startServer,
-  type TestServer,
-  unary,
-} from "../support/network/grpc-server.js";
+import { frame, grpcRequest, RawPeer, startServer, unary } from "../support/network/grpc-server.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 
-let server: TestServer;
 let finish: (() => void) | undefined;
 
-beforeAll(async () => {
-  server = await startServer({
-    methods: [
-      unary("Echo", (bytes) => bytes),
-      unary("Late", (bytes) => new Promise((resolve) => (finish = () => resolve(bytes)))),
-    ],
-  });
-});
-
-afterAll(() => server.close());
+const server = forAllTests(
+  () =>
+    startServer({
+      methods: [
+        unary("Echo", (bytes) => bytes),
+        unary("Late", (bytes) => new Promise((resolve) => (finish = () => resolve(bytes)))),
+      ],
+    }),
+  "close",
+);
 
 const isAnswer = ({ type, flags }: { type: number; flags: number }): boolean => type === 0x6 && flags === 1;
 const ping = frame(0x6, 0, 0, Buffer.from("12345678"));

@@ -1,22 +1,9 @@
 /** All connections read into one shared buffer. None may see the bytes of another, and no bytes may be lost. */
-import { afterAll, beforeAll, expect, test } from "vitest";
-import {
-  frame,
-  grpcRequest,
-  preface,
-  RawPeer,
-  startServer,
-  type TestServer,
-  unary,
-} from "../support/network/grpc-server.js";
+import { expect, test } from "vitest";
+import { frame, grpcRequest, preface, RawPeer, startServer, unary } from "../support/network/grpc-server.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 
-let server: TestServer;
-
-beforeAll(async () => {
-  server = await startServer({ methods: [unary("Echo", (bytes) => bytes)] });
-});
-
-afterAll(() => server.close());
+const server = forAllTests(() => startServer({ methods: [unary("Echo", (bytes) => bytes)] }), "close");
 
 async function echoOn(peer: RawPeer, stream: number): Promise<string> {
   await peer.frame(({ type, flags, streamId }) => type === 0x1 && streamId === stream && (flags & 1) === 1);

@@ -2,13 +2,12 @@
  * A client whose certificate is refused learns why, and the log names the certificate. If these fail, an expired certificate looks
  * like a network fault, or a refused client is served.
  */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { connect as connectTcp } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Duplex } from "node:stream";
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from "node:tls";
-import { afterAll, afterEach, describe, expect, test } from "vitest";
+import { afterEach, describe, expect, test } from "vitest";
 import { type LogFields, type Logger, silentLogger } from "../../src/base/logger.js";
 import { connect } from "../../src/client/index.js";
 import type { TlsListenOptions } from "../../src/http2/server/server-contract.js";
@@ -26,10 +25,11 @@ import {
   x509,
 } from "../support/certificates/built-certificates.js";
 import { makeAuthority } from "../support/certificates/certificates.js";
+import { policy } from "../support/certificates/tls-policy.js";
 import { startServer, type TestServer, unary } from "../support/network/grpc-server.js";
+import { tempPathForSuite } from "../support/vitest/fixtures.js";
 
-const folder = mkdtempSync(join(tmpdir(), "tls-alert-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = tempPathForSuite("tls-alert");
 
 function write(name: string, content: Buffer): string {
   writeFileSync(join(folder, name), content);
@@ -66,12 +66,6 @@ async function listen(endpoint: "client" | "peer", change: Partial<TlsListenOpti
     crlFile: write("crl", list),
     allowedCommonNames: ["shop"],
   };
-  const policy = {
-    minVersion: "TLSv1.2",
-    maxVersion: undefined,
-    ciphers: [],
-    selfSignedValidityYears: 1,
-  } as const;
   const resolver = { reverse: async () => [], lookup: async () => [] };
   const tls = listenTls(
     config,

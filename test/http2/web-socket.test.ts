@@ -2,12 +2,13 @@ import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { buffer, text } from "node:stream/consumers";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { accountOf } from "../../src/http2/server/open-connections.js";
 import type { HttpExchange, HttpHandler } from "../../src/http2/server/server-contract.js";
 import { openPost } from "../support/clients/http-post.js";
 import { clientFrame, TestWebSocket, upgradeRequest } from "../support/clients/web-socket.js";
-import { echoHttp, startServer, type TestServer } from "../support/network/grpc-server.js";
+import { echoHttp, startServer } from "../support/network/grpc-server.js";
+import { forEachTest } from "../support/vitest/fixtures.js";
 
 const messageBytesMax = 2_000_000;
 
@@ -36,12 +37,8 @@ const http: HttpHandler = (asked, answer) => {
 };
 let closed: (() => void) | undefined;
 let served: HttpExchange;
-let server: TestServer;
 
-beforeEach(async () => {
-  server = await startServer({ http });
-});
-afterEach(() => server.close());
+const server = forEachTest(() => startServer({ http }), "close");
 
 const open = (path = "/lines") => TestWebSocket.open(`http://127.0.0.1:${server.port}${path}`);
 

@@ -4,11 +4,12 @@
  */
 import { connect as connectHttp2 } from "node:http2";
 import { connect as connectTcp } from "node:net";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { startServer } from "../../src/embedded/testing.js";
 import { RangeRequest } from "../../src/gen/etcdserver.js";
 import { etcdVersion, startEtcd } from "../client/real-etcd.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 
 const rangeBytes = RangeRequest.encode(newMessage(RangeRequest, { key: Buffer.from("k") })).finish();
 
@@ -65,11 +66,7 @@ function ownServer(server: Awaited<ReturnType<typeof startServer>>): Awaited<Ret
 }
 
 describe.each(servers)("$name", ({ start }) => {
-  let server: Awaited<ReturnType<typeof startEtcd>>;
-  beforeAll(async () => {
-    server = await start();
-  });
-  afterAll(() => server.stop());
+  const server = forAllTests(start, "stop");
 
   test.each<readonly [string, string, Rarity]>([
     ["whose client keeps its side open is answered", "0", { staysOpen: true }],

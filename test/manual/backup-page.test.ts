@@ -10,15 +10,15 @@ import { nameResolutionMs } from "../../src/extensions/backups/storage/backup-fi
 import { commandsOf, onPlan, type PageCommand } from "../support/manual/page-commands.js";
 import { patienceMs } from "../support/patience.js";
 import { runToEnd, type TestProcess } from "../support/processes/child-process.js";
-import { type ClusterPlan, clientEndpoint, planCluster, startMember } from "../support/processes/cluster.js";
+import { clientEndpoint, planCluster, startMember } from "../support/processes/cluster.js";
 import { requireOurBinary } from "../support/processes/server-binary.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 
 const page = "recover/backup.md";
 const hosts = [1, 2, 3];
 /** Each attempt starts a process. */
 const patiently = { interval: 500, timeout: patienceMs };
 
-let plan: ClusterPlan;
 const running: TestProcess[] = [];
 /** Examples on the page, and their values in this test. */
 const examples = new Map<string, string>();
@@ -26,17 +26,14 @@ const examples = new Map<string, string>();
 const inDirectory = (name: string): string => join(plan.directory.path, name);
 const connectToCluster = () => connect({ endpoints: [clientEndpoint(plan.members[0]!)] });
 
-beforeAll(async () => {
-  plan = await planCluster(hosts.length);
+const plan = forAllTests(() => planCluster(hosts.length), Symbol.asyncDispose);
+beforeAll(() => {
   examples
     .set("backup.db", inDirectory("backup.db"))
     .set("/mnt/backups", inDirectory("backups"))
     .set("app.jsonl", inDirectory("app.jsonl"));
 });
-afterAll(async () => {
-  await stopAll();
-  await plan.directory.remove();
-});
+afterAll(() => stopAll());
 
 async function startCluster(): Promise<void> {
   const { members } = plan;

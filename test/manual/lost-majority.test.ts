@@ -5,32 +5,28 @@
 import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
-import { afterAll, beforeAll, expect, test } from "vitest";
-import { connect, type QuorateClient } from "../../src/client/index.js";
+import { afterAll, expect, test } from "vitest";
+import { connect } from "../../src/client/index.js";
 import { commandsOf, onPlan, type PageCommand, placeOf } from "../support/manual/page-commands.js";
 import { patienceMs } from "../support/patience.js";
 import { runToEnd, TestProcess } from "../support/processes/child-process.js";
-import { type ClusterPlan, clientEndpoint, planCluster, startMember } from "../support/processes/cluster.js";
+import { clientEndpoint, planCluster, startMember } from "../support/processes/cluster.js";
 import { requireOurBinary } from "../support/processes/server-binary.js";
 import { logMessage } from "../support/processes/server-log.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 
 /** The page says when to repeat these. */
 const repeated = /member add|endpoint health --cluster/;
 const repeatPauseMs = 500;
 
-let plan: ClusterPlan;
-let client: QuorateClient;
 /** The member that runs on each machine. */
 const running = new Map<number, TestProcess>();
 
-beforeAll(async () => {
-  plan = await planCluster(3);
-  client = connect({ endpoints: [clientEndpoint(plan.members[0]!)] });
-});
+const plan = forAllTests(() => planCluster(3), Symbol.asyncDispose);
+const client = forAllTests(() => connect({ endpoints: [clientEndpoint(plan.members[0]!)] }));
 afterAll(async () => {
   await client.close();
   await Promise.all([...running.values()].map((process) => process.kill()));
-  await plan.directory.remove();
 });
 
 async function run(command: PageCommand): Promise<string> {

@@ -11,7 +11,7 @@ import { requireOurBinary } from "../support/processes/server-binary.js";
 const repeatPauseMs = 500;
 
 test("the page adds a fourth member, and removes the first one", async () => {
-  const plan = await planCluster(4);
+  await using plan = await planCluster(4);
   const members = plan.members.slice(0, 3);
   const running = members.map((member) =>
     startMember(requireOurBinary(), member, { members, extraArgs: [] }),
@@ -48,6 +48,5 @@ test("the page adds a fourth member, and removes the first one", async () => {
     expect(String((await added.kv.get("a")).kvs[0]?.value)).toBe("1");
   } finally {
     await Promise.all(processes.map((process) => process.kill()));
-    await plan.directory.remove();
   }
 });

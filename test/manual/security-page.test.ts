@@ -26,7 +26,7 @@ function commandsWith(replaced: (text: string) => string): readonly (readonly st
 }
 
 test("each command of the page works, and the audit log then tells who did what", async () => {
-  const folder = await makeTempDir("security");
+  await using folder = await makeTempDir("security");
   execFileSync("sh", ["-ec", makeCertificates!], { cwd: folder.path, stdio: "ignore" });
   const [client, peer] = await freePorts(2);
   const [[program, ...flags] = [], ...commands] = commandsWith((text) =>
@@ -38,7 +38,7 @@ test("each command of the page works, and the audit log then tells who did what"
       ),
   );
   const options = { cwd: folder.path };
-  const server = new TestProcess(join(repositoryRoot, program!), flags, options);
+  await using server = new TestProcess(join(repositoryRoot, program!), flags, options);
   const environment: Record<string, string> = {};
   // The input answers the questions for a password. Starting a process for each command would take much longer.
   const outputOf = async ([path, ...args]: readonly string[]): Promise<string> => {
@@ -47,18 +47,13 @@ test("each command of the page works, and the audit log then tells who did what"
     expect(outcome, args.join(" ")).toMatchObject({ exitCode: 0 });
     return String(outcome.out);
   };
-  try {
-    await server.stderr.waitFor("a ready member", (line) => line.includes("ready to serve client requests"));
-    expect(server.stderr.text).not.toContain("the peer port admits clients");
-    expect(commands.length).toBeGreaterThan(15);
-    for (const [name, ...rest] of commands) {
-      if (name === "export") for (const pair of rest) environment[pair.split("=")[0]!] = pair.split("=")[1]!;
-      else expect(await outputOf([name!, ...rest]), rest.join(" ")).not.toBe("");
-    }
-    const whoChanged = ["quorate", "audit", "--audit-log", join(folder.path, "audit.log"), "app/config"];
-    await expect.poll(() => outputOf(whoChanged)).toMatch(/\talice\t.*\tKV\/Put\tapp\/config\t/);
-  } finally {
-    await server.kill();
-    await folder.remove();
+  await server.stderr.waitFor("a ready member", (line) => line.includes("ready to serve client requests"));
+  expect(server.stderr.text).not.toContain("the peer port admits clients");
+  expect(commands.length).toBeGreaterThan(15);
+  for (const [name, ...rest] of commands) {
+    if (name === "export") for (const pair of rest) environment[pair.split("=")[0]!] = pair.split("=")[1]!;
+    else expect(await outputOf([name!, ...rest]), rest.join(" ")).not.toBe("");
   }
+  const whoChanged = ["quorate", "audit", "--audit-log", join(folder.path, "audit.log"), "app/config"];
+  await expect.poll(() => outputOf(whoChanged)).toMatch(/\talice\t.*\tKV\/Put\tapp\/config\t/);
 });

@@ -12,7 +12,7 @@ import { patienceMs } from "../support/patience.js";
 import { runToEnd } from "../support/processes/child-process.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
 import { readVariables, startFromFolder } from "../support/processes/setup-cluster.js";
-import { makeTempDir } from "../support/temp-dir.js";
+import { tempPathForTest } from "../support/vitest/fixtures.js";
 
 function linesUpToFirstWrite(page: string): readonly string[] {
   const text = readFileSync(join(repositoryRoot, "docs/operate", page), "utf8");
@@ -23,8 +23,7 @@ function linesUpToFirstWrite(page: string): readonly string[] {
 
 /** A shell in an empty directory, with `functions` in place of programs. Returns the output of a script, which must succeed. */
 async function openShell(functions: string) {
-  const temp = await makeTempDir("pages");
-  onTestFinished(() => temp.remove());
+  const temp = await tempPathForTest("pages");
   const env = {
     PATH: `${repositoryRoot}/bin:${process.env.PATH}`,
     ETCDCTL_COMMAND_TIMEOUT: `${patienceMs}ms`,
@@ -33,13 +32,13 @@ async function openShell(functions: string) {
   };
   const type = async (script: string): Promise<string> => {
     const { code, stdout, stderr } = await runToEnd("bash", ["-ec", `${functions}\n${script}`], {
-      cwd: temp.path,
+      cwd: temp,
       env,
     });
     expect(code, script + stderr).toBe(0);
     return stdout;
   };
-  return { type, directory: temp.path };
+  return { type, directory: temp };
 }
 
 test.each([

@@ -10,33 +10,26 @@ import { connect, type QuorateClient } from "../../src/client/index.js";
 import { commandsOf, type PageCommand } from "../support/manual/page-commands.js";
 import { patienceMs } from "../support/patience.js";
 import { runToEnd, TestProcess } from "../support/processes/child-process.js";
-import {
-  type ClusterPlan,
-  clientEndpoint,
-  type MemberPlan,
-  planCluster,
-  startMember,
-} from "../support/processes/cluster.js";
+import { clientEndpoint, type MemberPlan, planCluster, startMember } from "../support/processes/cluster.js";
 import { repositoryRoot, requireOurBinary } from "../support/processes/server-binary.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 
 const repeatPauseMs = 300;
 /** Of the page: the primary, its standby, and the copy for a drill. */
 const addresses = ["10.0.0.1:23", "10.1.0.1:23", "127.0.0.1:33"] as const;
 
-let plan: ClusterPlan;
 let first: QuorateClient;
 let second: QuorateClient;
 const running = new Map<MemberPlan, TestProcess>();
 
-beforeAll(async () => {
-  plan = await planCluster(3);
+const plan = forAllTests(() => planCluster(3), Symbol.asyncDispose);
+beforeAll(() => {
   const [a, b] = plan.members.map((member) => connect({ endpoints: [clientEndpoint(member)] }));
   [first, second] = [a!, b!];
 });
 afterAll(async () => {
   await Promise.all([first.close(), second.close()]);
   await Promise.all([...running.values()].map((process) => process.kill()));
-  await plan.directory.remove();
 });
 
 /** The command with the programs, addresses and directories of this test. */

@@ -10,7 +10,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { freePortRow } from "../support/network/ports.js";
 import { LineLog } from "../support/processes/line-log.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
-import { makeTempDir } from "../support/temp-dir.js";
+import { tempPathForTest } from "../support/vitest/fixtures.js";
 
 interface Step {
   readonly isSecondTerminal: boolean;
@@ -71,15 +71,14 @@ function openTerminal(cwd: string) {
 
 test("the tutorial prints what the page shows, also after the leader is killed", async () => {
   const page = readFileSync(join(repositoryRoot, "docs/start/tutorial.md"), "utf8");
-  const directory = await makeTempDir("tutorial");
-  onTestFinished(directory.remove);
-  symlinkSync(join(repositoryRoot, "bin"), join(directory.path, "bin"));
-  const first = openTerminal(directory.path);
-  const second = openTerminal(directory.path);
+  const directory = await tempPathForTest("tutorial");
+  symlinkSync(join(repositoryRoot, "bin"), join(directory, "bin"));
+  const first = openTerminal(directory);
+  const second = openTerminal(directory);
   for (const { isSecondTerminal, command, output } of stepsOf(await withFreePorts(page))) {
     const printed = await (isSecondTerminal ? second.follow(command, output.length) : first.run(command));
     expect(printed, command).toEqual(output);
   }
   // The first step made data/, and the last ones emptied it.
-  expect(readdirSync(join(directory.path, "data"))).toEqual([]);
+  expect(readdirSync(join(directory, "data"))).toEqual([]);
 });

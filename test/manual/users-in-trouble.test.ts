@@ -4,22 +4,16 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { makeAuthority } from "../support/certificates/certificates.js";
 import { run } from "../support/fakes/fake-host.js";
-import {
-  type ClusterPlan,
-  clientUrl,
-  planCluster,
-  type RunningMember,
-  startMember,
-} from "../support/processes/cluster.js";
+import { clientUrl, planCluster, type RunningMember, startMember } from "../support/processes/cluster.js";
 import { requireOurBinary } from "../support/processes/server-binary.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 
-let plan: ClusterPlan;
 let members: readonly RunningMember[];
 /** By the common name. */
 const flagsOf = new Map<string, readonly string[]>();
 
+const plan = forAllTests(() => planCluster(3), Symbol.asyncDispose);
 beforeAll(async () => {
-  plan = await planCluster(3);
   const authority = makeAuthority();
   const write = (name: string, pem: Buffer): string => {
     const path = join(plan.directory.path, name);
@@ -43,10 +37,7 @@ beforeAll(async () => {
   );
   await Promise.all(members.map((member) => member.healthy()));
 });
-afterAll(async () => {
-  await Promise.all(members.map(({ process }) => process.kill()));
-  await plan.directory.remove();
-});
+afterAll(() => Promise.all(members.map(({ process }) => process.kill())));
 
 function ctl(line: string, certificate: string, stdin = "") {
   const endpoint = `--endpoints=${clientUrl(members[0]!.plan)}`;

@@ -4,17 +4,11 @@ import { latin1ToBytes } from "../../src/base/bytes.js";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { RequestField } from "../../src/core/apply/raft-request.js";
 import { PutRequest } from "../../src/gen/etcdserver.js";
-import { CoreCluster, type TestMember, tickMs } from "../core/lease/core-cluster.js";
+import { electedCluster, type TestMember, tickMs } from "../core/lease/core-cluster.js";
 import { testMemory } from "../support/fakes/test-memory.js";
 import { changeLimits, restoreLimits } from "../support/vitest/changed-limits.js";
 
 afterEach(restoreLimits);
-
-function elected(): CoreCluster {
-  const cluster = new CoreCluster(3);
-  cluster.elect(cluster.members[0]!);
-  return cluster;
-}
 
 function fillStoreWhile({ core }: TestMember, isFull: () => boolean): void {
   const get = (): number => (isFull() ? testMemory.shares.pendingRevisionBytesMax + 1 : 0);
@@ -23,7 +17,7 @@ function fillStoreWhile({ core }: TestMember, isFull: () => boolean): void {
 
 test("a follower that cannot apply takes a bounded number of entries, and catches up later", () => {
   changeLimits({ uncommittedBytesMax: 5_000 });
-  const cluster = elected();
+  const cluster = electedCluster(3);
   const follower = cluster.followers[0]!;
   let isFull = true;
   fillStoreWhile(follower, () => isFull);
@@ -36,7 +30,7 @@ test("a follower that cannot apply takes a bounded number of entries, and catche
 });
 
 test("a page of entries stops where it has filled the store, which can then write what was applied", () => {
-  const cluster = elected();
+  const cluster = electedCluster(3);
   const { leader } = cluster;
   let keysMax = 3;
   fillStoreWhile(leader, () => leader.mvcc.keyCount >= keysMax);

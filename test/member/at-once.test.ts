@@ -1,7 +1,7 @@
 /** Answers that a member gives without the others. If these fail, it answers alone where it must ask a quorum first. */
 import { describe, expect, test } from "vitest";
 import type { RenewalOutcome } from "../../src/core/lease/renewal.js";
-import { CoreCluster, electionTimeoutMs, tickMs } from "../core/lease/core-cluster.js";
+import { CoreCluster, electedCluster, electionTimeoutMs, tickMs } from "../core/lease/core-cluster.js";
 
 /** When the monotonic clock began, by the wall clock. */
 const originMs = 1_700_000_000_000;
@@ -13,8 +13,7 @@ function renew(cluster: CoreCluster, lease: bigint): RenewalOutcome | undefined 
 }
 
 function singleVoter(): CoreCluster {
-  const cluster = new CoreCluster(1);
-  cluster.elect(cluster.members[0]!);
+  const cluster = electedCluster(1);
   cluster.grant(7n, 60);
   cluster.pass(tickMs);
   return cluster;
@@ -62,8 +61,7 @@ describe("a single voter", () => {
 
 describe("one of three voters", () => {
   function threeVoters(): CoreCluster {
-    const cluster = new CoreCluster(3);
-    cluster.elect(cluster.members[0]!);
+    const cluster = electedCluster(3);
     cluster.grant(7n, 60);
     cluster.pass(electionTimeoutMs);
     return cluster;

@@ -16,7 +16,7 @@ import { withFailpoints } from "../../src/member/failpoints.js";
 import { News } from "../../src/member/news.js";
 import { RaftOutput } from "../../src/member/raft-output.js";
 import { LogBacklog } from "../../src/member/store/log-backlog.js";
-import { CoreCluster } from "../core/lease/core-cluster.js";
+import { electedCluster } from "../core/lease/core-cluster.js";
 import { testLoop } from "../support/fakes/test-loop.js";
 import type { Parts } from "./fakes.js";
 
@@ -30,8 +30,7 @@ function drive(
   readonly turns: Effects[];
   readonly failures: unknown[];
 } {
-  const cluster = new CoreCluster(1);
-  cluster.elect(cluster.members[0]!);
+  const cluster = electedCluster(1);
   const { core } = cluster.leader;
   const turns: Effects[] = [];
   const failures: unknown[] = [];

@@ -17,7 +17,7 @@ import { LogBacklog } from "../../src/member/store/log-backlog.js";
 import { LogCompactor } from "../../src/member/store/log-compactor.js";
 import { StoreKeeper, type StoreKeeperDeps } from "../../src/member/store/store-keeper.js";
 import { nodeClock } from "../../src/server/process/node-clock.js";
-import { CoreCluster } from "../core/lease/core-cluster.js";
+import { type CoreCluster, electedCluster } from "../core/lease/core-cluster.js";
 import { patientClient } from "../support/fakes/callers.js";
 import { testLoop } from "../support/fakes/test-loop.js";
 import { testMemory } from "../support/fakes/test-memory.js";
@@ -38,8 +38,7 @@ function record(order: string[], ...names: readonly FailpointName[]): void {
 }
 
 function ledCluster(): CoreCluster {
-  const cluster = new CoreCluster(1);
-  cluster.elect(cluster.members[0]!);
+  const cluster = electedCluster(1);
   return cluster;
 }
 

@@ -8,7 +8,7 @@ import { FetchAhead } from "../../src/core/member/fetch-ahead.js";
 import type { Fetch } from "../../src/core/mvcc/contract.js";
 import { ValueGuess } from "../../src/core/mvcc/value-guess.js";
 import { Compare, TxnRequest } from "../../src/gen/etcdserver.js";
-import { CoreCluster } from "../core/lease/core-cluster.js";
+import { electedCluster } from "../core/lease/core-cluster.js";
 
 test.for([
   { compares: 10, guessed: 5 },
@@ -17,8 +17,7 @@ test.for([
 ])(
   "one turn looks ahead at a bounded number of operations: $compares in each entry",
   ({ compares, guessed }) => {
-    const cluster = new CoreCluster(1);
-    cluster.elect(cluster.members[0]!);
+    const cluster = electedCluster(1);
     const { leader } = cluster;
     const { raft, state, applied } = leader.core;
     const compare = Array(compares).fill(newMessage(Compare, { key: latin1ToBytes("key") }));

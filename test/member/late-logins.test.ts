@@ -1,19 +1,13 @@
 /** Members that apply a login long after it was made. If these fail, an expired token works again, or a live one is lost. */
 
 import { expect, onTestFinished, test } from "vitest";
-import type { QuorateClient } from "../../src/client/index.js";
 import { startCluster, startServer } from "../../src/embedded/testing.js";
+import { enableRoot } from "../support/clients/enable-auth.js";
 import { postJson } from "../support/clients/http-post.js";
 import { freePorts } from "../support/network/ports.js";
 
 interface Reachable {
   readonly endpoint: string;
-}
-
-async function enableAuth({ auth }: QuorateClient): Promise<void> {
-  await auth.userAdd("root", { password: "pw" });
-  await auth.userGrantRole("root", "root");
-  await auth.enable();
 }
 
 async function logIn({ endpoint }: Reachable): Promise<string> {
@@ -29,7 +23,7 @@ async function read({ endpoint }: Reachable, authorization: string): Promise<num
 
 test("a member that returns from a long partition takes the live token, and not the expired one", async () => {
   await using cluster = await startCluster({ clock: "virtual", flags: { bcryptCost: 4, authTokenTtl: 3 } });
-  await enableAuth(cluster.client());
+  await enableRoot(cluster.client().auth, "pw");
   const leader = cluster.leader!;
   const [near, far] = cluster.members.filter((member) => member !== leader);
   cluster.partition([leader, near!], [far!]);
@@ -49,7 +43,7 @@ test("a single member takes logins after an idle time", async () => {
     flags: { bcryptCost: 4, authTokenTtl: 1 },
   });
   const [member] = cluster.members;
-  await enableAuth(cluster.client());
+  await enableRoot(cluster.client().auth, "pw");
   expect(await read(member!, await logIn(member!))).toBe(200);
   await cluster.advance({ seconds: 2 });
   expect(await read(member!, await logIn(member!))).toBe(200);
@@ -62,7 +56,7 @@ test("a new member takes the live token from the cluster, and no expired one fro
     flags: { bcryptCost: 4, authTokenTtl: 3 },
   });
   const [first] = cluster.members;
-  await enableAuth(cluster.client());
+  await enableRoot(cluster.client().auth, "pw");
   const expired = await logIn(first!);
   await cluster.advance({ seconds: 4 });
   const live = await logIn(first!);

@@ -9,7 +9,13 @@ import { limits } from "../../src/base/limits.js";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { RequestField } from "../../src/core/apply/raft-request.js";
 import { AuthRoleAddRequest, DeleteRangeRequest } from "../../src/gen/etcdserver.js";
-import { CoreCluster, electionTimeoutMs, type TestMember, tickMs } from "../core/lease/core-cluster.js";
+import {
+  type CoreCluster,
+  electedCluster,
+  electionTimeoutMs,
+  type TestMember,
+  tickMs,
+} from "../core/lease/core-cluster.js";
 import { range } from "../support/fakes/mvcc.js";
 
 const usual = { ...limits };
@@ -27,8 +33,7 @@ const everything = DeleteRangeRequest.encode(
 
 /** Each member has `keys` keys, all of the lease 7. */
 function filled(): CoreCluster {
-  const cluster = new CoreCluster(3);
-  cluster.elect(cluster.members[0]!);
+  const cluster = electedCluster(3);
   cluster.grant(7n, 60);
   for (let at = 0; at < keys; at++) cluster.put(`key ${at}`, 7n);
   return cluster;

@@ -1,7 +1,7 @@
 /** If this fails, an application that was withdrawn still gets every write, or another one loses its watch for good. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { QuorateClient } from "../../src/client/index.js";
 import {
   type ServerFlags,
@@ -17,7 +17,7 @@ import { jsonLines, openPost, postJson } from "../support/clients/http-post.js";
 import { RawClient, type WatchSession } from "../support/clients/watch-session.js";
 import { TestWebSocket } from "../support/clients/web-socket.js";
 import { freePorts } from "../support/network/ports.js";
-import { makeTempDir } from "../support/temp-dir.js";
+import { forAllTests, tempPathForTest } from "../support/vitest/fixtures.js";
 
 type Target = Pick<TestMember, "endpoint">;
 
@@ -25,8 +25,6 @@ const password = "pw";
 const as = (user: string) => ({ auth: { user, password } });
 const denial = { code: StatusCode.PermissionDenied, message: "etcdserver: permission denied" };
 
-let cluster: TestCluster;
-let root: QuorateClient;
 let userCount = 0;
 
 async function enableAuth(target: Pick<TestCluster, "client">, ...users: string[]): Promise<QuorateClient> {
@@ -47,11 +45,7 @@ async function alone(flags: ServerFlags = {}) {
   return server;
 }
 
-async function tempPath(): Promise<string> {
-  const directory = await makeTempDir("rights");
-  onTestFinished(directory.remove);
-  return directory.path;
-}
+const tempPath = (): Promise<string> => tempPathForTest("rights");
 
 async function aloneWithJwt(options = "") {
   const keyFile = join(await tempPath(), "key");
@@ -59,11 +53,11 @@ async function aloneWithJwt(options = "") {
   return alone({ authToken: `jwt,sign-method=HS256,priv-key=${keyFile}${options}` });
 }
 
-beforeAll(async () => {
-  cluster = await startCluster({ flags: { bcryptCost: 4, snapshotCount: 10, snapshotCatchupEntries: 5 } });
-  root = await enableAuth(cluster);
-});
-afterAll(() => cluster?.stop());
+const cluster = forAllTests(
+  () => startCluster({ flags: { bcryptCost: 4, snapshotCount: 10, snapshotCatchupEntries: 5 } }),
+  "stop",
+);
+const root = forAllTests(() => enableAuth(cluster));
 
 async function addUser({ auth } = root, name = `app${++userCount}`): Promise<string> {
   await auth.userAdd(name, { password });

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { emptyBytes } from "../../src/base/bytes.js";
 import { encodeChangeContext } from "../../src/core/membership/member-record.js";
 import { type ConfChange, ConfChangeType } from "../../src/core/raft/changes/conf-change.js";
-import { CoreCluster } from "../core/lease/core-cluster.js";
+import { CoreCluster, electedCluster } from "../core/lease/core-cluster.js";
 import { confState, entry, snapshotAt } from "../core/raft/network.js";
 import { testMemory } from "../support/fakes/test-memory.js";
 
@@ -59,8 +59,7 @@ test("an entry that the leader holds back is not prepared while a snapshot is in
 });
 
 test("the turn after a store was replaced says so, because watches at an idle member wait for that", () => {
-  const cluster = new CoreCluster(3);
-  cluster.elect(cluster.members[0]!);
+  const cluster = electedCluster(3);
   const { core } = cluster.members[1]!;
   expect(core.turn().isApplying).toBe(false);
   core.replace(core.state);

@@ -1,17 +1,13 @@
 /** `npm ci` in a checkout also builds. It must not fail where a build is impossible. */
 import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { ourBinary, repositoryRoot } from "../support/processes/server-binary.js";
 import { copySources } from "../support/project-files.mjs";
-import { makeTempDir, type TempDir } from "../support/temp-dir.js";
+import { tempDirForEachTest } from "../support/vitest/fixtures.js";
 import { run, succeed } from "./project.js";
 
-let directory: TempDir;
-beforeEach(async () => {
-  directory = await makeTempDir("build");
-});
-afterEach(() => directory.remove());
+const directory = tempDirForEachTest("build");
 
 test("`npm ci --omit=dev` succeeds without a compiler; the build and the programs say what is missing", async () => {
   const source = copySources(join(directory.path, "source"));

@@ -1,18 +1,17 @@
 /** Members inside other people's programs and tests: the packed package, in a project outside the checkout. */
 import { cpSync, mkdirSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { beforeAll, expect, test } from "vitest";
 import { startServer } from "../../src/embedded/testing.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
-import { makeTempDir, type TempDir } from "../support/temp-dir.js";
+import { tempDirForAllTests } from "../support/vitest/fixtures.js";
 import { cases } from "../support/vitest/runs.js";
 import { packPackage, quiet, succeed } from "./project.js";
 
-let directory: TempDir;
 let project: string;
 
+const directory = tempDirForAllTests("embedded");
 beforeAll(async () => {
-  directory = await makeTempDir("embedded");
   project = join(directory.path, "project");
   mkdirSync(project);
   writeFileSync(join(project, "package.json"), '{ "type": "module", "private": true }');
@@ -22,7 +21,6 @@ beforeAll(async () => {
   symlinkSync(join(repositoryRoot, "node_modules/vitest"), join(project, "node_modules/vitest"));
   cpSync(join(import.meta.dirname, "embedded"), project, { recursive: true });
 });
-afterAll(() => directory.remove());
 
 /** Both runners allow a test 5 s by default. */
 const patience = "--testTimeout=60000";

@@ -1,19 +1,15 @@
 /** quorate as people install it: from a packed file and from a git URL, each into a project outside the checkout. */
 import { cpSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { beforeAll, describe, expect, test } from "vitest";
 import { ProcessCluster } from "../support/processes/process-cluster.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
 import { copySources } from "../support/project-files.mjs";
-import { makeTempDir, type TempDir } from "../support/temp-dir.js";
+import { tempDirForAllTests } from "../support/vitest/fixtures.js";
 import { cases } from "../support/vitest/runs.js";
 import { type PackedPackage, packPackage, quiet, succeed } from "./project.js";
 
-let directory: TempDir;
-beforeAll(async () => {
-  directory = await makeTempDir("package");
-});
-afterAll(() => directory.remove());
+const directory = tempDirForAllTests("package");
 
 /** Development packages that a build uses. The others have 200 MB, which npm would check and unpack. */
 const forBuilds =
@@ -73,25 +69,21 @@ describe.each(cases([packedWay], [gitWay]))("installed from $way", ({ way, sourc
 
   test("a member starts, the commands write and read, and a typed program uses client and recipes", async () => {
     const binary = { path: installed("quorate/bin/etcd"), version: "3.7.1", ours: true };
-    const cluster = await ProcessCluster.start(binary, { count: 1 });
-    try {
-      const endpoint = cluster.endpoints[0]!;
-      const quorate = (...args: readonly string[]): Promise<string> =>
-        succeed(project, installed(".bin/quorate"), `--endpoints=${endpoint}`, ...args);
-      expect(await quorate("put", "greeting", "hello")).toBe("OK");
-      expect(await quorate("get", "greeting")).toBe("greeting\nhello");
-      expect(await quorate("user", "add", "alice:secret")).toBe("User alice created");
+    await using cluster = await ProcessCluster.start(binary, { count: 1 });
+    const endpoint = cluster.endpoints[0]!;
+    const quorate = (...args: readonly string[]): Promise<string> =>
+      succeed(project, installed(".bin/quorate"), `--endpoints=${endpoint}`, ...args);
+    expect(await quorate("put", "greeting", "hello")).toBe("OK");
+    expect(await quorate("get", "greeting")).toBe("greeting\nhello");
+    expect(await quorate("user", "add", "alice:secret")).toBe("User alice created");
 
-      cpSync(join(import.meta.dirname, "user-program.ts"), join(project, "program.ts"));
-      const compiler = join(repositoryRoot, "node_modules/.bin/tsc");
-      const options = ["--strict", "--skipLibCheck", "false", "--module", "nodenext", "--target", "es2022"];
-      await succeed(project, compiler, ...options, "program.ts");
-      expect(await succeed(project, "node", "program.js", endpoint)).toBe(
-        "true made-by-program=yes 10.0.0.7:80",
-      );
-    } finally {
-      await cluster.destroy();
-    }
+    cpSync(join(import.meta.dirname, "user-program.ts"), join(project, "program.ts"));
+    const compiler = join(repositoryRoot, "node_modules/.bin/tsc");
+    const options = ["--strict", "--skipLibCheck", "false", "--module", "nodenext", "--target", "es2022"];
+    await succeed(project, compiler, ...options, "program.ts");
+    expect(await succeed(project, "node", "program.js", endpoint)).toBe(
+      "true made-by-program=yes 10.0.0.7:80",
+    );
   });
 
   test("`quorate server` is the server and knows its commit, and etcdctl and etcdutl are in bin/", async () => {

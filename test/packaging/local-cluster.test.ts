@@ -7,16 +7,15 @@ import { until } from "../support/clients/raw-client.js";
 import { freePortRow } from "../support/network/ports.js";
 import { TestProcess } from "../support/processes/child-process.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
-import { makeTempDir, type TempDir } from "../support/temp-dir.js";
+import { tempDirForEachTest } from "../support/vitest/fixtures.js";
 import { cases } from "../support/vitest/runs.js";
 
-let directory: TempDir;
 let npm: TestProcess;
 let started: readonly number[] = [];
 
 /** A folder with the built checkout, but with its own data. */
-beforeEach(async () => {
-  directory = await makeTempDir("start");
+const directory = tempDirForEachTest("start");
+beforeEach(() => {
   copyFileSync(join(repositoryRoot, "package.json"), join(directory.path, "package.json"));
   for (const name of ["build", "dist"]) symlinkSync(join(repositoryRoot, name), join(directory.path, name));
 });
@@ -25,7 +24,6 @@ afterEach(async () => {
   // First the processes that npm should have ended: they keep its output open.
   for (const id of [...started, ...descendantsOf(npm.pid)].filter(isRunning)) process.kill(id, "SIGKILL");
   await npm.kill();
-  await directory.remove();
 });
 
 /** The parent of a process, or undefined if it has ended. An ended process can stay in the list as a zombie. */

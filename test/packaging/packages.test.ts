@@ -13,7 +13,7 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { gunzipSync } from "node:zlib";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { beforeAll, describe, expect, test } from "vitest";
 // @ts-expect-error: a program of the build, without types.
 import { debianVersion } from "../../packaging/debian.mjs";
 // @ts-expect-error: a program of the build, without types.
@@ -23,7 +23,7 @@ import { httpGet } from "../support/clients/http-get.js";
 import { freePorts } from "../support/network/ports.js";
 import { type ProcessExit, runToEnd, TestProcess } from "../support/processes/child-process.js";
 import { findProgram, repositoryRoot } from "../support/processes/server-binary.js";
-import { makeTempDir, type TempDir } from "../support/temp-dir.js";
+import { tempDirForAllTests } from "../support/vitest/fixtures.js";
 import { leaveOut } from "../support/vitest/leave-out.js";
 import { isLongRun } from "../support/vitest/runs.js";
 import { startContainer, unpackImage } from "./container.js";
@@ -31,7 +31,6 @@ import { type Inside, inRoot, makeDebianRoot, rootRefusal } from "./debian-root.
 import { nativeModules, resourcesOf } from "./member-log.js";
 import { allPackages, makePackages, succeed } from "./project.js";
 
-let directory: TempDir;
 let packages: string;
 
 /** The size that each file had when it appeared during the build. */
@@ -91,8 +90,8 @@ function sizesIn(folder: string): readonly (readonly [string, number | undefined
   }
 }
 
+const directory = tempDirForAllTests("packages");
 beforeAll(async () => {
-  directory = await makeTempDir("packages");
   let look: NodeJS.Timeout | undefined;
   packages = await allPackages(directory.path, (folder) => {
     look = setInterval(() => {
@@ -100,7 +99,6 @@ beforeAll(async () => {
     }, 20);
   }).finally(() => clearInterval(look));
 });
-afterAll(() => directory.remove());
 
 test("no package is there before it is whole", () => {
   expect(firstBytes.size, "the build was watched").toBeGreaterThan(0);

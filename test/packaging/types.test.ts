@@ -1,19 +1,18 @@
 /** The types of the package, as its users' compilers find them: old and new ones, for CommonJS and for ES modules. */
 import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { beforeAll, describe, expect, test } from "vitest";
 import { startServer } from "../../src/embedded/testing.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
-import { makeTempDir, type TempDir } from "../support/temp-dir.js";
+import { tempDirForAllTests } from "../support/vitest/fixtures.js";
 import { cases } from "../support/vitest/runs.js";
 import { packPackage, quiet, succeed } from "./project.js";
 
-let directory: TempDir;
 let project: string;
 let packed: string;
 
+const directory = tempDirForAllTests("types");
 beforeAll(async () => {
-  directory = await makeTempDir("types");
   project = join(directory.path, "project");
   mkdirSync(project);
   packed = (await packPackage(directory.path)).path;
@@ -21,7 +20,6 @@ beforeAll(async () => {
   const tools = ["typescript-5@npm:typescript@5", "@arethetypeswrong/cli", "publint"];
   await succeed(project, "npm", "install", "--ignore-scripts", ...quiet, packed, ...tools);
 });
-afterAll(() => directory.remove());
 
 const compilers = {
   "TypeScript 5": () => join(project, "node_modules/typescript-5/bin/tsc"),

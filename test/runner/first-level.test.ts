@@ -1,9 +1,9 @@
 /** If one of these tests fails, `npm test` may pass here and fail on a new host, or a test may run at neither level. */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { projectFiles } from "../support/project-files.mjs";
-import { makeTempDir } from "../support/temp-dir.js";
+import { tempPathForTest } from "../support/vitest/fixtures.js";
 // @ts-expect-error: it runs before the compiler is installed, and has no types.
 import { bareEnvironment } from "./bare-environment.mjs";
 // @ts-expect-error: it runs before the compiler is installed, and has no types.
@@ -19,8 +19,7 @@ function reportOf(file: string, tests: Readonly<Record<string, string>>, status 
 }
 
 test("the first level gets no file, compiler or variable of its caller", async () => {
-  const { path, remove } = await makeTempDir("bare");
-  onTestFinished(remove);
+  const path = await tempPathForTest("bare");
   const { HOME, TMPDIR, PATH, VITEST } = bareEnvironment(path);
   expect([readdirSync(HOME), readdirSync(TMPDIR), VITEST]).toEqual([[], [], undefined]);
   expect(readdirSync(PATH).sort()).toEqual(["env", "mkfifo", "node", "readlink", "sh"]);

@@ -1,12 +1,12 @@
 /** If one of these fails, the release checks take longer than promised, or are green without having tried something. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { chartFiles } from "../packaging/chart/rig/selection.js";
 import { runToEnd } from "../support/processes/child-process.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
 import { upgradableReleases } from "../support/releases.js";
-import { makeTempDir } from "../support/temp-dir.js";
+import { tempPathForTest } from "../support/vitest/fixtures.js";
 import { timeOf } from "./checklist.js";
 import { releasePlan } from "./release-plan.js";
 
@@ -34,8 +34,7 @@ test.each([
   ["test", 0],
   ["test.skip", 1],
 ])("a run whose only test is a %s ends with status %i", async (register, status) => {
-  const { path, remove } = await makeTempDir("no-test");
-  onTestFinished(remove);
+  const path = await tempPathForTest("no-test");
   writeFileSync(join(path, "only.test.mjs"), `${register}("only", () => {});`);
   const reporter = `--reporter=${join(import.meta.dirname, "some-test-ran.mjs")}`;
   const vitest = join(repositoryRoot, "node_modules/.bin/vitest");

@@ -14,19 +14,15 @@ import {
 } from "node:fs";
 import { basename, join } from "node:path";
 import { gunzipSync } from "node:zlib";
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { AssertionError } from "../../src/base/assert.js";
 import { formatConsoleLine, formatJsonLine, LogTimestamps } from "../../src/server/log/log-format.js";
 import { openLogOutput, StreamOutput } from "../../src/server/log/log-output.js";
 import { LogWriter, openLogWriter } from "../../src/server/log/log-writer.js";
 import { testMemory } from "../support/fakes/test-memory.js";
-import { makeTempDir, type TempDir } from "../support/temp-dir.js";
+import { tempDirForAllTests } from "../support/vitest/fixtures.js";
 
-let directory: TempDir;
-beforeAll(async () => {
-  directory = await makeTempDir("log");
-});
-afterAll(() => directory.remove());
+const directory = tempDirForAllTests("log");
 
 class MemoryOutput {
   readonly batches: string[] = [];

@@ -4,23 +4,18 @@ import { beforeEach, describe, expect, test } from "vitest";
 import { storeError } from "../../src/base/etcd/errors.js";
 import { MetricRegistry } from "../../src/base/etcd/metrics.js";
 import { type Logger, silentLogger } from "../../src/base/logger.js";
-import { seededRandom } from "../../src/base/prng.js";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { encodeRaftRequest, RequestField } from "../../src/core/apply/raft-request.js";
 import { subjectOfEntry } from "../../src/core/apply/request-subject.js";
 import { RequestTimes, requestName } from "../../src/core/apply/request-times.js";
 import { type Effects, noEffects } from "../../src/core/member/events.js";
-import { ampleRoom } from "../../src/core/ports/disk-headroom.js";
 import { PutRequest } from "../../src/gen/etcdserver.js";
-import { LeaderWatch } from "../../src/member/cluster/leader-watch.js";
-import { MemberRequests } from "../../src/member/requests/requests.js";
 import { ReadTimes } from "../../src/net/api/kv/read-times.js";
 import { SlowRequests } from "../../src/net/api/slow-requests.js";
 import { applyObserver, LoggedRequestTimes } from "../../src/server/show-metrics.js";
-import { defaultTimers, fakeDriver, type Parts } from "../member/fakes.js";
+import { fakeDriver, type Parts } from "../member/fakes.js";
+import { requestsWith } from "../member/requests/fake-parts.js";
 import { patientClient } from "../support/fakes/callers.js";
-import { testLoop } from "../support/fakes/test-loop.js";
-import { testMemory } from "../support/fakes/test-memory.js";
 
 let registry: MetricRegistry;
 let nowMs: number;
@@ -54,22 +49,10 @@ describe("requests that go through the log", () => {
         state: { auth: {}, membership: {} },
       } as unknown as Parts["core"],
       driver: fakeDriver((event: { readonly type: string; readonly id?: bigint }) => ids.push(event.id!)),
-      leaders: new LeaderWatch({ electionMs: 1_000, startedMs: 0 }),
-      quorumDiskMs: () => 0,
-      loop: testLoop(),
-      random: seededRandom(1),
-      memory: testMemory,
-      space: ampleRoom as unknown as Parts["space"],
       requestTimes: new LoggedRequestTimes({ slowMs: 300 }, { registry, logger: silentLogger }),
     };
-    const options = {
-      ...defaultTimers,
-      memberId: 2n,
-      admissionControl: true,
-      requestBytesMax: 1_000,
-      requestTimeoutMs: 5_000,
-    };
-    const member = new MemberRequests(options, deps as Parts);
+    const options = { memberId: 2n, requestBytesMax: 1_000 };
+    const member = requestsWith(options, deps);
     const propose = (field: (typeof RequestField)["Put"]) => {
       const answer = member.propose(field, new Uint8Array(), patientClient);
       answer.settle({ resolve() {}, reject() {} });

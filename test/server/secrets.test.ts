@@ -124,56 +124,54 @@ class Clients {
 describe.each(["simple", "jwt"])("with tokens of the kind %s", (kind) => {
   // Known bug (access): Passwords in debug output (CVE-2021-28235), and tokens in logs.
   test("no log, metric, error text or audit log has a password, a token or a hash", async () => {
-    const plan = await planCluster(1);
+    await using plan = await planCluster(1);
     const inFolder = (name: string): string => join(plan.directory.path, name);
     writeFileSync(inFolder("key"), "a key that signs tokens, of 32 bytes");
     const kinds = { simple: "simple", jwt: `jwt,sign-method=HS256,priv-key=${inFolder("key")}` };
     const extraArgs = ["--log-level", "debug", "--metrics", "extensive", "--bcrypt-cost", "4"];
     extraArgs.push("--auth-token", kinds[kind as keyof typeof kinds]);
     extraArgs.push("--audit-log", inFolder("audit.log"), "--audit-log-calls", "all");
-    const member = startMember(requireOurBinary(), plan.members[0]!, { members: plan.members, extraArgs });
-    try {
-      await member.healthy();
-      const clients = new Clients(member);
-      const token = await clients.enable();
-      await clients.changeUsers(token);
-      await clients.makeMistakes(token);
-      clients.close();
-      const pages = await Promise.all(["/metrics", "/debug/vars"].map((path) => member.get(path)));
-      await member.stop();
+    await using member = startMember(requireOurBinary(), plan.members[0]!, {
+      members: plan.members,
+      extraArgs,
+    });
+    await member.healthy();
+    const clients = new Clients(member);
+    const token = await clients.enable();
+    await clients.changeUsers(token);
+    await clients.makeMistakes(token);
+    clients.close();
+    const pages = await Promise.all(["/metrics", "/debug/vars"].map((path) => member.get(path)));
+    await member.stop();
 
-      const walFolder = join(plan.members[0]!.dataDir, "member/wal");
-      const places = {
-        log: member.process.stderr.text,
-        audit: readFileSync(inFolder("audit.log"), "utf8"),
-        metrics: pages.map(({ body }) => body).join("\n"),
-        errors: clients.errors.join("\n"),
-      };
-      const wal = readdirSync(walFolder)
-        .map((name) => readFileSync(join(walFolder, name), "latin1"))
-        .join("");
-      // Each place has what it should have, so an empty one proves nothing.
-      expect(places.log).toContain('"level":"debug"');
-      expect(places.audit).toContain("UserChangePassword");
-      expect(places.metrics).toContain('grpc_method="Authenticate"');
-      expect(places.errors).toContain("authentication failed");
-      expect(clients.tokens.size).toBeGreaterThan(2);
-      const found = Object.entries(places).flatMap(([place, text]) => {
-        const secrets = [...clients.secrets].filter(
-          (secret) => text.includes(secret) || text.includes(base64(secret)),
-        );
-        // A hash begins with $2a$, $2b$ or $2y$; in base64 with JDJh, JDJi or JDJ5.
-        const hashes = text.match(/\$2[aby]\$.*|JDJ[hi5].*/g) ?? [];
-        return [...secrets, ...hashes].map((secret) => `${place}: ${secret}`);
-      });
-      expect(found).toEqual([]);
-      const logged = [...clients.secrets].filter(
-        (secret) => /password|ed by/.test(secret) && wal.includes(secret),
+    const walFolder = join(plan.members[0]!.dataDir, "member/wal");
+    const places = {
+      log: member.process.stderr.text,
+      audit: readFileSync(inFolder("audit.log"), "utf8"),
+      metrics: pages.map(({ body }) => body).join("\n"),
+      errors: clients.errors.join("\n"),
+    };
+    const wal = readdirSync(walFolder)
+      .map((name) => readFileSync(join(walFolder, name), "latin1"))
+      .join("");
+    // Each place has what it should have, so an empty one proves nothing.
+    expect(places.log).toContain('"level":"debug"');
+    expect(places.audit).toContain("UserChangePassword");
+    expect(places.metrics).toContain('grpc_method="Authenticate"');
+    expect(places.errors).toContain("authentication failed");
+    expect(clients.tokens.size).toBeGreaterThan(2);
+    const found = Object.entries(places).flatMap(([place, text]) => {
+      const secrets = [...clients.secrets].filter(
+        (secret) => text.includes(secret) || text.includes(base64(secret)),
       );
-      expect(logged).toEqual([]);
-    } finally {
-      await member.process.kill();
-      await plan.directory.remove();
-    }
+      // A hash begins with $2a$, $2b$ or $2y$; in base64 with JDJh, JDJi or JDJ5.
+      const hashes = text.match(/\$2[aby]\$.*|JDJ[hi5].*/g) ?? [];
+      return [...secrets, ...hashes].map((secret) => `${place}: ${secret}`);
+    });
+    expect(found).toEqual([]);
+    const logged = [...clients.secrets].filter(
+      (secret) => /password|ed by/.test(secret) && wal.includes(secret),
+    );
+    expect(logged).toEqual([]);
   });
 });

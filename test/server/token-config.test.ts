@@ -2,18 +2,17 @@
 import { generateKeyPairSync, type KeyObject } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { beforeAll, expect, test } from "vitest";
 import { type Logger, silentLogger } from "../../src/base/logger.js";
 import { ConfigError } from "../../src/server/flags/config-error.js";
 import { nodeClock } from "../../src/server/process/node-clock.js";
 import { readTokenConfig } from "../../src/server/token-config.js";
-import { makeTempDir, type TempDir } from "../support/temp-dir.js";
+import { tempDirForAllTests } from "../support/vitest/fixtures.js";
 
-let directory: TempDir;
 const at = (name: string): string => join(directory.path, name);
 
-beforeAll(async () => {
-  directory = await makeTempDir("token-config");
+const directory = tempDirForAllTests("token-config");
+beforeAll(() => {
   const write = (
     name: string,
     { privateKey, publicKey }: { privateKey: KeyObject; publicKey: KeyObject },
@@ -26,7 +25,6 @@ beforeAll(async () => {
   write("other", generateKeyPairSync("ec", { namedCurve: "prime256v1" }));
   writeFileSync(at("secret"), "a secret");
 });
-afterAll(() => directory.remove());
 
 /** Names of keys stand for their paths. */
 const read = (text: string, logger = silentLogger) =>

@@ -6,18 +6,13 @@ import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { AuthenticateRequest, PutRequest } from "../../src/gen/etcdserver.js";
 import { GrpcJsClient } from "../http2/grpc-js-client.js";
 import { postJson } from "../support/clients/http-post.js";
-import {
-  type ClusterPlan,
-  planCluster,
-  type RunningMember,
-  startMember,
-} from "../support/processes/cluster.js";
+import { planCluster, type RunningMember, startMember } from "../support/processes/cluster.js";
 import { requireOurBinary } from "../support/processes/server-binary.js";
+import { forAllTests } from "../support/vitest/fixtures.js";
 
 const passwords = { root: "the password of root", app: "the password of app" };
 const base64 = (text: string): string => Buffer.from(text).toString("base64");
 
-let plan: ClusterPlan;
 let member: RunningMember;
 
 async function start(): Promise<void> {
@@ -35,8 +30,8 @@ async function logIn(name: keyof typeof passwords): Promise<string> {
   return (body as { readonly token: string }).token;
 }
 
+const plan = forAllTests(() => planCluster(1), Symbol.asyncDispose);
 beforeAll(async () => {
-  plan = await planCluster(1);
   await start();
   await post("auth/user/add", { name: "root", password: passwords.root });
   await post("auth/user/add", { name: "app", password: passwords.app });
@@ -47,10 +42,7 @@ beforeAll(async () => {
   await post("auth/user/grant", { user: "app", role: "app" });
   expect(await post("auth/enable", {})).toMatchObject({ status: 200 });
 });
-afterAll(async () => {
-  await member.process.kill();
-  await plan.directory.remove();
-});
+afterAll(() => member.process.kill());
 
 describe("a JSON client", () => {
   const put = (key: string, token?: string) => post("kv/put", { key: base64(key) }, token);

@@ -19,7 +19,7 @@ function load(...args: readonly string[]): Promise<LoadedConfig> {
 }
 
 test("serves puts, gets, watches and leases, and knows no flag or call of an extra", async () => {
-  const directory = await makeTempDir("without-extensions");
+  await using directory = await makeTempDir("without-extensions");
   const dataDir = `${directory.path}/data`;
   const url = "http://127.0.0.1:0";
   expect(await load("--audit-log=a.log")).toMatchObject({ kind: "usageError" });
@@ -61,6 +61,5 @@ test("serves puts, gets, watches and leases, and knows no flag or call of an ext
   } finally {
     await client.close();
     await server.stop();
-    await directory.remove();
   }
 });

@@ -9,15 +9,14 @@ import { makeDirectory, syncDirectoryNow } from "../../src/storage/directory.js"
 import { replaceFileNow } from "../../src/storage/replace-file.js";
 import { createWal } from "../../src/storage/wal/open.js";
 import { openIn } from "../support/store-fixture.js";
-import { makeTempDir, type TempDir } from "../support/temp-dir.js";
+import { tempDirForEachTest } from "../support/vitest/fixtures.js";
 
 const { openSync, fsyncSync } = fs;
-let directory: TempDir;
 /** The paths that were synced, in order. */
 let synced: string[];
 
-beforeEach(async () => {
-  directory = await makeTempDir("directory");
+const directory = tempDirForEachTest("directory");
+beforeEach(() => {
   synced = [];
   const paths = new Map<number, string>();
   fs.openSync = (path, ...rest) => {
@@ -31,10 +30,9 @@ beforeEach(async () => {
   };
   syncBuiltinESMExports();
 });
-afterEach(async () => {
+afterEach(() => {
   Object.assign(fs, { openSync, fsyncSync });
   syncBuiltinESMExports();
-  await directory.remove();
 });
 
 test("a new directory is synced into the one above it, and so is each missing parent", () => {

@@ -4,7 +4,7 @@ import { readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { DamagedParts, PartLog } from "../../src/storage/file-parts.js";
-import { makeTempDir, type TempDir } from "../support/temp-dir.js";
+import { tempDirForEachTest } from "../support/vitest/fixtures.js";
 
 /** Pieces of memory that are written one after the other find this much room. The system first writes what fits. */
 const disk = vi.hoisted(() => ({ roomBytes: Number.POSITIVE_INFINITY }));
@@ -21,15 +21,13 @@ vi.mock("node:fs", async (original) => {
   return { ...real, writev: Object.assign(() => {}, { [promisify.custom]: writeWhatFits }) };
 });
 
-let directory: TempDir;
 let path: string;
-beforeEach(async () => {
-  directory = await makeTempDir("file-parts");
+const directory = tempDirForEachTest("file-parts");
+beforeEach(() => {
   path = join(directory.path, "parts");
 });
-afterEach(async () => {
+afterEach(() => {
   disk.roomBytes = Number.POSITIVE_INFINITY;
-  await directory.remove();
 });
 
 const texts = ["a=1000", "", "b=2", "a=1000", "c=3"];

@@ -8,22 +8,19 @@ import { readdirSync } from "node:fs";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { brotliDecompressSync } from "node:zlib";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { connect } from "../../src/client/index.js";
-import { type ClusterPlan, clientEndpoint, planCluster, startMember } from "../support/processes/cluster.js";
+import { clientEndpoint, planCluster, startMember } from "../support/processes/cluster.js";
 import { requireOurBinary } from "../support/processes/server-binary.js";
 import { releases } from "../support/releases.js";
+import { forEachTest } from "../support/vitest/fixtures.js";
 
 /** 50 puts to ten keys from revision 2 on, a large value, a key with a lease, a delete of the last key, a compaction. */
 const writes = { puts: 50, keys: 10, largeBytes: 100_000, lease: 7n, revision: 54, compacted: 30 };
 
 const folder = join(import.meta.dirname, "old-data");
 
-let plan: ClusterPlan;
-beforeEach(async () => {
-  plan = await planCluster(1);
-});
-afterEach(() => plan.directory.remove());
+const plan = forEachTest(() => planCluster(1), Symbol.asyncDispose);
 
 async function unpack(name: string, directory: string): Promise<void> {
   const text = await readFile(join(folder, `${name}.json`), "utf8");

@@ -5,23 +5,21 @@ import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { replaceFile, replaceFileNow } from "../../src/storage/replace-file.js";
-import { makeTempDir, type TempDir } from "../support/temp-dir.js";
+import { tempDirForEachTest } from "../support/vitest/fixtures.js";
 
-let directory: TempDir;
 let path: string;
 /** What happened to files, in order. */
 let steps: string[];
 const restores: (() => void)[] = [];
 
-beforeEach(async () => {
-  directory = await makeTempDir("replace-file");
+const directory = tempDirForEachTest("replace-file");
+beforeEach(() => {
   path = join(directory.path, "file");
   steps = [];
 });
-afterEach(async () => {
+afterEach(() => {
   for (const restore of restores.splice(0)) restore();
   syncBuiltinESMExports();
-  await directory.remove();
 });
 
 function replaceMethod<Name extends string>(

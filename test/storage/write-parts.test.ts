@@ -2,16 +2,12 @@
 import { createHash, randomBytes } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { limits } from "../../src/base/limits.js";
 import { saveStream } from "../../src/storage/write-parts.js";
-import { makeTempDir, type TempDir } from "../support/temp-dir.js";
+import { tempDirForAllTests } from "../support/vitest/fixtures.js";
 
-let directory: TempDir;
-beforeAll(async () => {
-  directory = await makeTempDir("saved");
-});
-afterAll(() => directory.remove());
+const directory = tempDirForAllTests("saved");
 
 test("a stream of several pieces is saved whole and in order", async () => {
   const path = join(directory.path, "whole");

@@ -1,6 +1,3 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { setImmediate as nextStep } from "node:timers/promises";
 import { silentLogger } from "../../src/base/logger.js";
 import { bytesFieldSize, ProtoWriter } from "../../src/base/protobuf/protowire.js";
@@ -28,16 +25,6 @@ export function openOn(ordered: OrderedStore, blockCacheBytesMax: number = optio
 
 export function openIn(directory: string) {
   return openRevisionStore(directory, options, deps);
-}
-
-/** Runs `use` with a new directory, which is removed afterwards. */
-export async function withDirectory(use: (directory: string) => Promise<void>): Promise<void> {
-  const parent = await mkdtemp(join(tmpdir(), "revision-store-"));
-  try {
-    await use(join(parent, "store"));
-  } finally {
-    await rm(parent, { recursive: true, force: true });
-  }
 }
 
 /** `length` bytes that depend on the revision. From two bytes on, they are a pair. */

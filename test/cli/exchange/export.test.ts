@@ -2,7 +2,6 @@
 import {
   chmodSync,
   chownSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   rmSync,
@@ -10,15 +9,14 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { run } from "../../support/fakes/fake-host.js";
 import { runToEnd } from "../../support/processes/child-process.js";
+import { tempPathForSuite } from "../../support/vitest/fixtures.js";
 import { exportOf, numbered, Site, servers } from "./site.js";
 
-const directory = mkdtempSync(join(tmpdir(), "quorate-export-"));
-afterAll(() => rmSync(directory, { recursive: true }));
+const directory = tempPathForSuite("export");
 const program = join(import.meta.dirname, "../../../bin/quorate");
 
 test.each([

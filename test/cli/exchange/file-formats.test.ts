@@ -1,16 +1,15 @@
 /** If these fail, a file is not what its name says, a restore from it loses something, or an import stores another tool's base64. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
-import { afterAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { gunzipIfCompressed, gzipParts } from "../../../src/cli/exchange/gzip.js";
 import { readAll } from "../../../src/cli/standard-input.js";
+import { tempPathForSuite } from "../../support/vitest/fixtures.js";
 import { startQuorate } from "../one-quorate.js";
 import { linesOf, numbered, Site } from "./site.js";
 
-const directory = mkdtempSync(join(tmpdir(), "quorate-formats-"));
-afterAll(() => rmSync(directory, { recursive: true }));
+const directory = tempPathForSuite("formats");
 const site = new Site(startQuorate);
 
 test.each([

@@ -1,14 +1,13 @@
 /** If these fail, a large import loses or confuses keys, or leaves secrets on the disk. */
-import { existsSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { seededRandom } from "../../../src/base/prng.js";
 import { SortedPairs } from "../../../src/cli/exchange/sorted-pairs.js";
 import { Spool } from "../../../src/cli/exchange/spool.js";
+import { tempPathForSuite } from "../../support/vitest/fixtures.js";
 
-const directory = mkdtempSync(join(tmpdir(), "quorate-spool-"));
-afterAll(() => rmSync(directory, { recursive: true }));
+const directory = tempPathForSuite("spool");
 
 const secretOf = (key: string): Buffer => Buffer.alloc(8_000, `secret of ${key}`);
 

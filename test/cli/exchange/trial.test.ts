@@ -1,21 +1,15 @@
-/**
- * A seeded trial of the restore of a prefix: random keys and bytes, an export from each source, damage to the keys and to the file, an
- * import, and a comparison with a model. If it fails, some key does not come back as it was, or a damaged file changes the cluster.
- */
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { type Random, seededRandom } from "../../../src/base/prng.js";
 import { exactText } from "../../../src/base/text/argument-bytes.js";
 import { patienceMs } from "../../support/patience.js";
+import { tempPathForSuite } from "../../support/vitest/fixtures.js";
 import { cases } from "../../support/vitest/runs.js";
 import { startQuorate } from "../one-quorate.js";
 import { Site } from "./site.js";
 
-const directory = mkdtempSync(join(tmpdir(), "quorate-trial-"));
+const directory = tempPathForSuite("trial");
 const backups = join(directory, "backups");
-afterAll(() => rmSync(directory, { recursive: true }));
 
 /** Keys and values as latin1. */
 type Model = Map<string, string>;

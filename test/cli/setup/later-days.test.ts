@@ -2,20 +2,16 @@
 import { cpSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { compareSync } from "bcrypt";
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { type ConnectOptions, connect } from "../../../src/client/index.js";
 import { run } from "../../support/fakes/fake-host.js";
 import { freePortRow } from "../../support/network/ports.js";
 import { patienceMs } from "../../support/patience.js";
 import { type ClientFiles, SetupCluster, untilReady } from "../../support/processes/setup-cluster.js";
-import { makeTempDir } from "../../support/temp-dir.js";
+import { forAllTests, tempPathForTest } from "../../support/vitest/fixtures.js";
 import { contentsOf } from "./files.js";
 
-let cluster: SetupCluster;
-beforeAll(async () => {
-  cluster = await SetupCluster.start();
-});
-afterAll(() => cluster.stop());
+const cluster = forAllTests(() => SetupCluster.start(), "stop");
 
 const read = (path: string): string => readFileSync(join(cluster.directory, path), "utf8");
 /** The content of the files now, which a later command does not change. */
@@ -43,14 +39,13 @@ async function restart(host: string, folder?: string): Promise<void> {
 
 /** Runs commands in a copy of the directory as it is now. */
 async function copyOfDirectory() {
-  const temp = await makeTempDir("stale");
-  onTestFinished(() => temp.remove());
-  cpSync(cluster.directory, temp.path, { recursive: true });
+  const temp = await tempPathForTest("stale");
+  cpSync(cluster.directory, temp, { recursive: true });
   return async (...args: readonly string[]) => {
-    const flags = [`--dir=${temp.path}`, `--command-timeout=${patienceMs}ms`];
-    const before = contentsOf(temp.path);
+    const flags = [`--dir=${temp}`, `--command-timeout=${patienceMs}ms`];
+    const before = contentsOf(temp);
     const { error } = await run(["setup", ...args, ...flags], { program: "quorate" });
-    expect(contentsOf(temp.path), "a stale copy stays as it is").toEqual(before);
+    expect(contentsOf(temp), "a stale copy stays as it is").toEqual(before);
     return error;
   };
 }

@@ -1,11 +1,12 @@
 /** Real members run on the files of `quorate setup`. If this fails, its cluster does not form, or an application cannot use it. */
 import { readFileSync } from "node:fs";
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { connect } from "../../../src/client/index.js";
 import { Election, Mutex, openSession, Services } from "../../../src/client/recipes/index.js";
 import { freePortRow } from "../../support/network/ports.js";
 import { patienceMs } from "../../support/patience.js";
 import { type ClientFiles, readVariables, SetupCluster } from "../../support/processes/setup-cluster.js";
+import { forAllTests } from "../../support/vitest/fixtures.js";
 import { contentsOf, daysAgo } from "./files.js";
 
 function clientOf({ ca, cert, key }: ClientFiles, endpoints: readonly string[]) {
@@ -23,11 +24,10 @@ async function voters(of: SetupCluster, host: string): Promise<readonly string[]
 
 const newHost = async (): Promise<string> => `127.0.0.1:${await freePortRow(3)}`;
 
-let cluster: SetupCluster;
-beforeAll(async () => {
-  cluster = await SetupCluster.start({ addresses: ["127.0.0.1", "127.0.0.2", "localhost"] });
-});
-afterAll(() => cluster.stop());
+const cluster = forAllTests(
+  () => SetupCluster.start({ addresses: ["127.0.0.1", "127.0.0.2", "localhost"] }),
+  "stop",
+);
 
 test("locks, elections and services work with the rights of an application, and no other keys do", async () => {
   const [shop] = [await cluster.addApp("shop"), await cluster.addApp("shop2")];

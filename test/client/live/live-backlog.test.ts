@@ -1,24 +1,16 @@
 /** Loops over a live copy when very many changes come at once, and when they come before the first loop. */
-import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
-import { connect, type LiveCopy, type QuorateClient } from "../../../src/client/index.js";
-import { startServer, type TestServer } from "../../../src/embedded/testing.js";
-import { type BreakingProxy, startProxy } from "../breaking-proxy.js";
+import { beforeEach, expect, test } from "vitest";
+import { connect, type LiveCopy } from "../../../src/client/index.js";
+import { startServer } from "../../../src/embedded/testing.js";
+import { forAllTests } from "../../support/vitest/fixtures.js";
+import { startProxy } from "../breaking-proxy.js";
 
 const mebibyte = "v".repeat(2 ** 20);
 
-let server: TestServer;
-let client: QuorateClient;
-let proxy: BreakingProxy;
-beforeAll(async () => {
-  server = await startServer();
-  client = server.client();
-  proxy = await startProxy(server.endpoint.replace("http://", ""));
-});
+const server = forAllTests(startServer, "stop");
+const client = forAllTests(() => server.client());
+const proxy = forAllTests(() => startProxy(server.endpoint.replace("http://", "")), "stop");
 beforeEach(() => server.reset());
-afterAll(async () => {
-  proxy.stop();
-  await server.stop();
-});
 
 /** The names that a loop yields until `last` changes. */
 async function namesUntil(copy: LiveCopy<unknown>, last: string): Promise<readonly string[]> {

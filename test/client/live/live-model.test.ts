@@ -1,24 +1,16 @@
 /** A live copy has exactly the keys of the store after any changes, lost connections and compactions, and its changes lead there. */
 import fc from "fast-check";
-import { afterAll, beforeAll, expect, test } from "vitest";
-import { connect, del, put, type QuorateClient, type RequestOp } from "../../../src/client/index.js";
-import { startServer, type TestServer } from "../../../src/embedded/testing.js";
+import { expect, test } from "vitest";
+import { connect, del, put, type RequestOp } from "../../../src/client/index.js";
+import { startServer } from "../../../src/embedded/testing.js";
 import { patienceMs } from "../../support/patience.js";
+import { forAllTests } from "../../support/vitest/fixtures.js";
 import { runs } from "../../support/vitest/runs.js";
-import { type BreakingProxy, startProxy } from "../breaking-proxy.js";
+import { startProxy } from "../breaking-proxy.js";
 
-let server: TestServer;
-let client: QuorateClient;
-let proxy: BreakingProxy;
-beforeAll(async () => {
-  server = await startServer();
-  client = server.client();
-  proxy = await startProxy(server.endpoint.replace("http://", ""));
-});
-afterAll(async () => {
-  proxy.stop();
-  await server.stop();
-});
+const server = forAllTests(startServer, "stop");
+const client = forAllTests(() => server.client());
+const proxy = forAllTests(() => startProxy(server.endpoint.replace("http://", "")), "stop");
 
 type Step =
   | { readonly kind: "write"; readonly keys: readonly string[]; readonly value: string }

@@ -1,6 +1,6 @@
 /** Live copies: what a program reads from them, and that they follow the store through all kinds of trouble. */
 import { once } from "node:events";
-import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
+import { beforeEach, describe, expect, test, vi } from "vitest";
 import {
   connect,
   GrpcCode,
@@ -8,19 +8,14 @@ import {
   type LiveCopy,
   LiveDecodeError,
   put,
-  type QuorateClient,
 } from "../../../src/client/index.js";
-import { startServer, type TestServer } from "../../../src/embedded/testing.js";
+import { startServer } from "../../../src/embedded/testing.js";
+import { forAllTests } from "../../support/vitest/fixtures.js";
 import { startProxy } from "../breaking-proxy.js";
 
-let server: TestServer;
-let client: QuorateClient;
-beforeAll(async () => {
-  server = await startServer();
-  client = server.client();
-});
+const server = forAllTests(startServer, "stop");
+const client = forAllTests(() => server.client());
 beforeEach(() => server.reset());
-afterAll(() => server.stop());
 
 /** Collects what a loop yields, as "key: old -> new", until `last` changes. */
 async function changesUntil(copy: LiveCopy<unknown>, last: string): Promise<readonly string[]> {

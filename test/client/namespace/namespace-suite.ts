@@ -15,6 +15,7 @@ import {
   type RequestOp,
 } from "../../../src/client/index.js";
 import { Election, Mutex, openSession, Services } from "../../../src/client/recipes/index.js";
+import { forAllTests } from "../../support/vitest/fixtures.js";
 import { runs } from "../../support/vitest/runs.js";
 import type { SuiteServer } from "../recipes/recipe-suite.js";
 
@@ -151,15 +152,14 @@ async function next<Item>(items: AsyncIterable<Item>): Promise<Item> {
 }
 
 export function testNamespaces(start: () => Promise<SuiteServer>): void {
-  let server: SuiteServer;
   let root: QuorateClient;
   let user: QuorateClient;
   let app: QuorateClient;
   const stored = async (prefix: string) =>
     (await root.kv.get(`app/${prefix}`, { prefix: true })).kvs.map(({ key }) => String(key));
 
+  const server = forAllTests(start, "stop");
   beforeAll(async () => {
-    server = await start();
     const login = (name: string) =>
       connect({
         endpoints: [server.endpoint],
@@ -178,10 +178,7 @@ export function testNamespaces(start: () => Promise<SuiteServer>): void {
     [root, user] = [login("root"), login("app")];
     app = user.namespace("app/");
   });
-  afterAll(async () => {
-    await Promise.all([root.close(), user.close()]);
-    await server.stop();
-  });
+  afterAll(() => Promise.all([root.close(), user.close()]));
 
   const nestings = [["app/"], ["a\xff"], ["\xff\xff"], ["\x80\0"], ["ap", "", "p/", "\xff"]];
   test.each(nestings.map((parts, seed) => ({ parts, seed })))(

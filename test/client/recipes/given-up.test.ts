@@ -1,27 +1,20 @@
 /** A program that gives up a request for a lock must not keep the lock: nobody would know of it, and the session would renew it. */
-import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { connect, GrpcCode, type QuorateClient } from "../../../src/client/index.js";
 import { clientLimits } from "../../../src/client/limits.js";
 import { Election, Mutex, openSession, type Session } from "../../../src/client/recipes/index.js";
-import { startServer, type TestServer } from "../../../src/embedded/testing.js";
-import { type BreakingProxy, startProxy } from "../breaking-proxy.js";
+import { startServer } from "../../../src/embedded/testing.js";
+import { forAllTests } from "../../support/vitest/fixtures.js";
+import { startProxy } from "../breaking-proxy.js";
 
-let server: TestServer;
-let proxy: BreakingProxy;
 /** Of the program whose answers get lost. */
 let shaken: QuorateClient;
 let session: Session;
 /** Another program. */
 let other: Session;
 
-beforeAll(async () => {
-  server = await startServer();
-  proxy = await startProxy(server.endpoint.replace("http://", ""));
-});
-afterAll(async () => {
-  proxy.stop();
-  await server.stop();
-});
+const server = forAllTests(startServer, "stop");
+const proxy = forAllTests(() => startProxy(server.endpoint.replace("http://", "")), "stop");
 beforeEach(async () => {
   await server.reset();
   shaken = connect({ endpoints: [proxy.endpoint] });

@@ -1,23 +1,20 @@
 /** If these fail, a program works on without its lock, waits longer than it has allowed, or hangs at the end of a block. */
 import { once } from "node:events";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { Etcd3, EtcdLeaseInvalidError } from "../../../src/client/etcd3/index.js";
 import { connect, GrpcCode, type QuorateClient } from "../../../src/client/index.js";
 import { Election, Mutex, openSession, Services, type Session } from "../../../src/client/recipes/index.js";
-import { startServer, type TestServer } from "../../../src/embedded/testing.js";
+import { startServer } from "../../../src/embedded/testing.js";
+import { forAllTests } from "../../support/vitest/fixtures.js";
 import { type BreakingProxy, startProxy } from "../breaking-proxy.js";
 
-let server: TestServer;
 let proxy: BreakingProxy;
 /** Behind the proxy. Its calls never time out by themselves. */
 let far: QuorateClient;
 let near: QuorateClient;
 let session: Session;
 
-beforeAll(async () => {
-  server = await startServer();
-});
-afterAll(() => server.stop());
+const server = forAllTests(startServer, "stop");
 beforeEach(async () => {
   await server.reset();
   proxy = await startProxy(new URL(server.endpoint).host);

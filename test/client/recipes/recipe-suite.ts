@@ -1,7 +1,7 @@
 /** The tests of locks and elections, for any server. */
 import { once } from "node:events";
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { connect, del, GrpcCode, put, type QuorateClient } from "../../../src/client/index.js";
+import { beforeEach, describe, expect, test } from "vitest";
+import { connect, del, GrpcCode, put } from "../../../src/client/index.js";
 import {
   Election,
   type HeldLock,
@@ -11,6 +11,7 @@ import {
   openSession,
   type Session,
 } from "../../../src/client/recipes/index.js";
+import { forAllTests } from "../../support/vitest/fixtures.js";
 import { startProxy } from "../breaking-proxy.js";
 
 export const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
@@ -23,19 +24,11 @@ export interface SuiteServer {
 
 /** Declares the tests. Returns what further tests in the same group need. */
 export function testRecipes(start: () => Promise<SuiteServer>) {
-  let server: SuiteServer;
-  let client: QuorateClient;
   let name: string;
   let count = 0;
 
-  beforeAll(async () => {
-    server = await start();
-    client = connect({ endpoints: [server.endpoint] });
-  });
-  afterAll(async () => {
-    await client.close();
-    await server.stop();
-  });
+  const server = forAllTests(start, "stop");
+  const client = forAllTests(() => connect({ endpoints: [server.endpoint] }), "close");
   beforeEach(() => {
     name = `recipe${count++}`;
   });

@@ -1,5 +1,5 @@
 /** Services on a real etcd: the keys that others read, changes as they happen, and entries that survive trouble. */
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { afterAll, beforeEach, describe, expect, test } from "vitest";
 import { connect, GrpcCode, type QuorateClient } from "../../../src/client/index.js";
 import {
   type RegisterOptions,
@@ -7,8 +7,9 @@ import {
   Services,
   type ServicesOptions,
 } from "../../../src/client/recipes/index.js";
+import { forAllTests } from "../../support/vitest/fixtures.js";
 import { startProxy } from "../breaking-proxy.js";
-import { etcdVersion, type RealEtcd, startEtcd } from "../real-etcd.js";
+import { etcdVersion, startEtcd } from "../real-etcd.js";
 
 const reason = etcdVersion === undefined ? " (skipped: no etcd here)" : "";
 const address = "10.0.0.7:8080";
@@ -55,19 +56,11 @@ describe("names and addresses are checked before anything is written", () => {
 });
 
 describe.skipIf(etcdVersion === undefined)(`services${reason}`, () => {
-  let etcd: RealEtcd;
-  let client: QuorateClient;
   let name: string;
   let count = 0;
 
-  beforeAll(async () => {
-    etcd = await startEtcd();
-    client = connect({ endpoints: [etcd.endpoint] });
-  });
-  afterAll(async () => {
-    await client.close();
-    await etcd.stop();
-  });
+  const etcd = forAllTests(startEtcd, "stop");
+  const client = forAllTests(() => connect({ endpoints: [etcd.endpoint] }), "close");
   beforeEach(() => {
     name = `shop${count++}`;
   });

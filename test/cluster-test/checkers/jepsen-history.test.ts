@@ -1,7 +1,7 @@
 /** The history of a mixed run of cluster-test/, as the checkers of Jepsen read it. */
 import { readdir, readFile, truncate } from "node:fs/promises";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import type { AppendTransaction } from "../../../cluster-test/checkers/append-checker.js";
 import { type HistoryBatch, HistoryFile } from "../../../cluster-test/reports/history-file.js";
 import { jepsenHistory } from "../../../cluster-test/reports/jepsen-history.js";
@@ -9,15 +9,13 @@ import { printHistory } from "../../../cluster-test/reports/print-history.js";
 import type { RegisterOperation } from "../../../cluster-test/workloads/registers.js";
 import type { Addition, SetRead } from "../../../cluster-test/workloads/sets.js";
 import type { ReceivedAnswer, Write } from "../../../cluster-test/workloads/watches.js";
-import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
+import { tempDirForEachTest } from "../../support/vitest/fixtures.js";
 
-let directory: TempDir;
 let path: string;
-beforeEach(async () => {
-  directory = await makeTempDir("history");
+const directory = tempDirForEachTest("history");
+beforeEach(() => {
   path = join(directory.path, "history.msgpack");
 });
-afterEach(() => directory.remove());
 
 const startedMs = 1_000;
 const never = Number.POSITIVE_INFINITY;

@@ -4,30 +4,28 @@ import { connect, createServer, type Server, type Socket } from "node:net";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { Links } from "../../../cluster-test/faults/network/links.js";
-import { type ClusterPlan, type MemberPlan, planCluster } from "../../support/processes/cluster.js";
+import { type MemberPlan, planCluster } from "../../support/processes/cluster.js";
+import { forEachTest } from "../../support/vitest/fixtures.js";
 
-let plan: ClusterPlan;
-let links: Links;
 let server: Server;
 /** The connection of member 0 to member 1, at both ends. */
 let near: Socket;
 let far: Socket;
 
+const plan = forEachTest(() => planCluster(2, { withTls: false, behindRelays: true }), Symbol.asyncDispose);
+const links = forEachTest(() => Links.open(plan.members));
 beforeEach(async () => {
-  plan = await planCluster(2, { withTls: false, behindRelays: true });
-  links = await Links.open(plan.members);
   server = createServer().listen(plan.members[1]!.peerPort, "127.0.0.1");
   await once(server, "listening");
   const accepted = once(server, "connection");
   near = connect(relayPort(0), "127.0.0.1");
   [far] = await accepted;
 });
-afterEach(async () => {
+afterEach(() => {
   near.destroy();
   far.destroy();
   links.close();
   server.close();
-  await plan.directory.remove();
 });
 
 /** The port that takes the connections of member `from` to the other one. */

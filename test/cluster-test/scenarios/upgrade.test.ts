@@ -97,33 +97,29 @@ const ofLastRelease: Tests = {
 const ofOldestUpgradable: Tests = {
   "with TLS, a member that was down during the whole upgrade comes back, leads the others, and is upgraded too":
     async (old) => {
-      const cluster = await ProcessCluster.start(old, { count: 3, tls: "renewable" });
+      await using cluster = await ProcessCluster.start(old, { count: 3, tls: "renewable" });
       const upgrade = async (at: number): Promise<void> => {
         cluster.replaceBinary(at, requireOurBinary());
         cluster.restart(at);
       };
-      try {
-        await Promise.all([0, 1, 2].map((at) => cluster.stop(at)));
-        for (const at of [0, 1]) await upgrade(at);
-        await Promise.all([0, 1].map((at) => cluster.healthy(at)));
-        await using upgraded = cluster.connectTo(0);
-        await upgraded.kv.put("a", "while it was down");
-        cluster.restart(2);
-        await cluster.healthy(2);
-        await using late = cluster.connectTo(2);
-        expect((await late.kv.get("a")).kvs[0]?.value.toString()).toBe("while it was down");
-        await cluster.makeLeader(2);
-        expect(await cluster.leader()).toBe(2);
-        // Only the leader renews leases and changes the members, so this member asks it.
-        const { ID: lease } = await upgraded.leases.grant(60);
-        expect((await upgraded.leases.keepAliveOnce(lease)).TTL).toBe(60n);
-        await cluster.stop(2);
-        await upgrade(2);
-        await cluster.allHealthy();
-        expect(cluster.errorLines()).toEqual([]);
-      } finally {
-        await cluster.destroy();
-      }
+      await Promise.all([0, 1, 2].map((at) => cluster.stop(at)));
+      for (const at of [0, 1]) await upgrade(at);
+      await Promise.all([0, 1].map((at) => cluster.healthy(at)));
+      await using upgraded = cluster.connectTo(0);
+      await upgraded.kv.put("a", "while it was down");
+      cluster.restart(2);
+      await cluster.healthy(2);
+      await using late = cluster.connectTo(2);
+      expect((await late.kv.get("a")).kvs[0]?.value.toString()).toBe("while it was down");
+      await cluster.makeLeader(2);
+      expect(await cluster.leader()).toBe(2);
+      // Only the leader renews leases and changes the members, so this member asks it.
+      const { ID: lease } = await upgraded.leases.grant(60);
+      expect((await upgraded.leases.keepAliveOnce(lease)).TTL).toBe(60n);
+      await cluster.stop(2);
+      await upgrade(2);
+      await cluster.allHealthy();
+      expect(cluster.errorLines()).toEqual([]);
     },
 };
 

@@ -28,6 +28,7 @@ import { PutRequest } from "../../../src/gen/etcdserver.js";
 import { ApplyPause } from "../../../src/member/failpoints.js";
 import { foundingLog } from "../../../src/member/start/bootstrap.js";
 import { laneOf } from "../../../src/net/peer/grpc-link.js";
+import { MemoryState } from "../../support/fakes/memory-state.js";
 import { MemoryLog as Revisions } from "../../support/fakes/mvcc.js";
 import { StoreAtOnce } from "../../support/fakes/store-at-once.js";
 import { testMemory } from "../../support/fakes/test-memory.js";
@@ -38,23 +39,9 @@ export const electionTimeoutMs = electionTicks * tickMs;
 export const renewalTimeoutMs = 4 * electionTimeoutMs;
 
 /** State records in a map. After a restart, the member reads them again. */
-export class MemoryRecords implements StateStore {
+export class MemoryRecords extends MemoryState implements StateStore {
   readonly durableApplied: AppliedPosition = { index: 0, term: 0 };
   readonly pendingBytes = 0;
-  private readonly records = new Map<string, Uint8Array>();
-
-  getState(key: string): Uint8Array | undefined {
-    return this.records.get(key);
-  }
-
-  setState(key: string, value: Uint8Array | undefined): void {
-    if (value === undefined) this.records.delete(key);
-    else this.records.set(key, value);
-  }
-
-  listState(prefix: string): readonly (readonly [key: string, value: Uint8Array])[] {
-    return [...this.records].filter(([key]) => key.startsWith(prefix)).sort(([a], [b]) => (a < b ? -1 : 1));
-  }
 
   seal(): void {}
 }
@@ -306,4 +293,11 @@ export class CoreCluster {
     if (to === undefined || to.cutOff || from.cutOff) return;
     to.inbox.push(message);
   }
+}
+
+/** A cluster whose first member leads. */
+export function electedCluster(count: number): CoreCluster {
+  const cluster = new CoreCluster(count);
+  cluster.elect(cluster.members[0]!);
+  return cluster;
 }

@@ -1,10 +1,9 @@
 /** Leases during a hold. If this fails, one ends while its keep-alives are held, cannot be renewed, or ends after a confirmed renewal. */
 import { expect, test } from "vitest";
-import { CoreCluster, electionTimeoutMs, tickMs } from "./core-cluster.js";
+import { type CoreCluster, electedCluster, electionTimeoutMs, tickMs } from "./core-cluster.js";
 
 function clusterWithLease(): CoreCluster {
-  const cluster = new CoreCluster(3);
-  cluster.elect(cluster.members[0]!);
+  const cluster = electedCluster(3);
   cluster.pass(tickMs);
   cluster.grant(7n, 5);
   return cluster;

@@ -8,6 +8,7 @@ import { fetchOne } from "../../../src/core/mvcc/fetch-values.js";
 import { storedValue } from "../../../src/core/mvcc/key-value.js";
 import { CompareResult, CompareTarget, type RequestOp } from "../../../src/core/mvcc/requests.js";
 import { ValueGuess } from "../../../src/core/mvcc/value-guess.js";
+import type { WatchSource } from "../../../src/core/mvcc/watch/history-slice.js";
 import { LongEvents } from "../../../src/core/mvcc/watch/long-events.js";
 import { WatchHub } from "../../../src/core/mvcc/watch/watch-hub.js";
 import { WatchOption } from "../../../src/core/mvcc/watch/watch-options.js";
@@ -40,6 +41,12 @@ async function coldStore(more: (store: StoreAtOnce) => void = () => {}) {
   log.dropUnread();
   ordered.getSync = ordered.blockDisk.readSync = (): never => expect.fail("a read blocks on the disk");
   return { store, log };
+}
+
+function hubOn(store: StoreAtOnce, history: WatchSource["history"], wake = () => {}): WatchHub {
+  const { shares } = testMemory;
+  const source = () => ({ store, history, readable: true, shares, eventBytesMax: Number.POSITIVE_INFINITY });
+  return new WatchHub({ source, wake });
 }
 
 test("the events of a large revision wait for its writes, and for the pairs before them", async () => {
@@ -122,14 +129,7 @@ test("a watch that catches up waits once for several slices, and writes fetch fo
     for (const key of keys.slice(1)) filled.put(put(key, key.repeat(20)));
   });
   let wake = () => {};
-  const source = () => ({
-    store,
-    history: log,
-    readable: true,
-    shares: testMemory.shares,
-    eventBytesMax: Number.POSITIVE_INFINITY,
-  });
-  const hub = new WatchHub({ source, wake: () => wake() });
+  const hub = hubOn(store, log, () => wake());
   const client = new FakeClient({ hub, store } as WatchBench);
   const id = client.create("key", { rangeEnd: "kez", startRevision: 42, options: WatchOption.PrevKv });
   expect(store.putAfterFetch(put(keys[0]!, ""))).toBeDefined();
@@ -153,14 +153,7 @@ test("a watch that catches up fetches while it sends, so it waits only at its st
     for (const key of keys) filled.put(put(key, key.repeat(20)));
   });
   changeLimits({ fetchBytesMax: 2_500 });
-  const source = () => ({
-    store,
-    history: log,
-    readable: true,
-    shares: testMemory.shares,
-    eventBytesMax: Number.POSITIVE_INFINITY,
-  });
-  const hub = new WatchHub({ source, wake: () => {} });
+  const hub = hubOn(store, log);
   const client = new FakeClient({ hub, store } as WatchBench);
   client.create("key", { rangeEnd: "kez", startRevision: 42, options: WatchOption.PrevKv });
   const started = vi.spyOn(ValueFetch.prototype, "whenOver");
@@ -180,14 +173,7 @@ test.for([
   { watch: "catches up", startRevision: 2, isGivenUp: false },
 ])("a put gives up the pair before it only if its watch needs it no later: $watch", async (row) => {
   const { store, log } = await coldStore();
-  const source = () => ({
-    store,
-    history: log,
-    readable: true,
-    shares: testMemory.shares,
-    eventBytesMax: Number.POSITIVE_INFINITY,
-  });
-  const client = new FakeClient({ hub: new WatchHub({ source, wake: () => {} }), store } as WatchBench);
+  const client = new FakeClient({ hub: hubOn(store, log), store } as WatchBench);
   client.create("key", { rangeEnd: "kez", startRevision: row.startRevision, options: WatchOption.PrevKv });
   const noted = vi.spyOn(log, "noteReplaced");
   await waitOver(fetchOne(log, { main: 2, sub: 0 }));
@@ -197,14 +183,7 @@ test.for([
 
 test("writes fetch and keep the pair before them for a parked watch, until it ends", async () => {
   const { store, log } = await coldStore();
-  const source = () => ({
-    store,
-    history: log,
-    readable: true,
-    shares: testMemory.shares,
-    eventBytesMax: Number.POSITIVE_INFINITY,
-  });
-  const hub = new WatchHub({ source, wake: () => {} });
+  const hub = hubOn(store, log);
   const client = new FakeClient({ hub, store } as WatchBench);
   const id = client.create("key", { rangeEnd: "kez", options: WatchOption.PrevKv });
   client.stream.pause();

@@ -4,18 +4,10 @@ import { describe, expect, it } from "vitest";
 import { limits } from "../../../src/base/limits.js";
 import { dataBytes } from "../../../src/core/raft/entry-page.js";
 import { PackedEntries } from "../../../src/core/raft/packed-entries.js";
-import { type Entry, EntryType } from "../../../src/core/raft/types.js";
+import type { Entry } from "../../../src/core/raft/types.js";
 import { testMemory } from "../../support/fakes/test-memory.js";
 import { runs } from "../../support/vitest/runs.js";
-
-function payload(index: number, term: number, sizeBytes: number): Uint8Array {
-  return new Uint8Array(sizeBytes).fill((index * 7 + term) & 0xff);
-}
-
-function entryOf(index: number, term: number, sizeBytes: number): Entry {
-  const type = index % 5 === 0 ? EntryType.ConfChangeV2 : EntryType.Normal;
-  return { index, term, type, data: payload(index, term, sizeBytes) };
-}
+import { entryOf, same } from "./made-entries.js";
 
 describe("packed entries", () => {
   const sizes = fc.oneof(
@@ -68,9 +60,3 @@ describe("packed entries", () => {
     );
   });
 });
-
-function same(a: Entry, b: Entry): boolean {
-  return (
-    a.term === b.term && a.index === b.index && a.type === b.type && Buffer.compare(a.data, b.data) === 0
-  );
-}

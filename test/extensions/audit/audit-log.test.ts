@@ -11,7 +11,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { beforeAll, describe, expect, test } from "vitest";
 import { Counter } from "../../../src/base/etcd/metrics.js";
 import { silentLogger } from "../../../src/base/logger.js";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
@@ -21,13 +21,9 @@ import { AuditWriter } from "../../../src/extensions/audit/audit-writer.js";
 import { auditLimits } from "../../../src/extensions/audit/limits.js";
 import { AuditSearchRequest } from "../../../src/gen/quorate.js";
 import { testMemory } from "../../support/fakes/test-memory.js";
-import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
+import { tempDirForAllTests } from "../../support/vitest/fixtures.js";
 
-let directory: TempDir;
-beforeAll(async () => {
-  directory = await makeTempDir("audit");
-});
-afterAll(() => directory.remove());
+const directory = tempDirForAllTests("audit");
 
 /** A disk that takes what it is given only when the test says so. */
 class HeldOutput implements AuditOutput {

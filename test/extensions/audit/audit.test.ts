@@ -1,7 +1,7 @@
 /** The audit log of a running member, and the command that searches it. If these fail, nobody knows who changed a key. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { beforeAll, describe, expect, test } from "vitest";
 import {
   type AuthOptions,
   compare,
@@ -13,10 +13,10 @@ import {
 import type { AuditLine } from "../../../src/extensions/audit/line.js";
 import { postJson } from "../../support/clients/http-post.js";
 import { run } from "../../support/fakes/fake-host.js";
-import { type ClusterPlan, planCluster, startMember } from "../../support/processes/cluster.js";
+import { planCluster, startMember } from "../../support/processes/cluster.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
+import { forAllTests } from "../../support/vitest/fixtures.js";
 
-let plan: ClusterPlan;
 let path: string;
 let lines: readonly AuditLine[];
 
@@ -87,8 +87,8 @@ async function useLeases(ann: QuorateClient): Promise<void> {
   await ann.leases.revoke(5n);
 }
 
+const plan = forAllTests(() => planCluster(1), Symbol.asyncDispose);
 beforeAll(async () => {
-  plan = await planCluster(1);
   path = join(plan.directory.path, "audit.log");
   const extraArgs = ["--audit-log", path, "--audit-log-key-bytes", "20"];
   // Leases may then be as short as a second.
@@ -107,7 +107,6 @@ beforeAll(async () => {
     .split("\n")
     .map((line) => JSON.parse(line));
 });
-afterAll(() => plan.directory.remove());
 
 /** What the lines say, without what each has. */
 function told(ofCalls: RegExp): readonly unknown[] {

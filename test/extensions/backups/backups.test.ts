@@ -21,19 +21,18 @@ import { PutRequest } from "../../../src/gen/etcdserver.js";
 import { SiteEntry, StandbyEntry } from "../../../src/gen/quorate.js";
 import { ArchivedMember, restored, startMs } from "../../support/fakes/archived-member.js";
 import { neverReplaced } from "../../support/fakes/never-replaced.js";
-import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
+import { tempDirForEachTest } from "../../support/vitest/fixtures.js";
 
 const random = seededRandom(1);
 const hourMs = 3_600_000;
-let directory: TempDir;
 let log: ArchivedMember;
 const errors: string[] = [];
 /** Error of the wall clock. */
 let aheadMs = 0;
 /** Members whose data disk hangs. */
 const stalls = new Map<MemberId, { readonly sinceMs: number; readonly end: Later<void> }>();
+const directory = tempDirForEachTest("backups");
 beforeEach(async () => {
-  directory = await makeTempDir("backups");
   log = await ArchivedMember.start(directory.path);
   errors.length = 0;
   stalls.clear();
@@ -44,7 +43,6 @@ beforeEach(async () => {
 const running = new Map<MemberId, Backups>();
 afterEach(async () => {
   for (const id of running.keys()) await end(id);
-  await directory.remove();
 });
 
 function start(id: MemberId, options: { readonly of: readonly MemberId[]; readonly path?: string }): Backups {

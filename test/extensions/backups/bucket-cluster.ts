@@ -23,17 +23,13 @@ import { withClosedStore } from "../../../src/server/data-dir/closed-store.js";
 import { intactLineage } from "../../../src/server/data-dir/lineage-file.js";
 import { ArchivedMember, stateOf } from "../../support/fakes/archived-member.js";
 import { neverReplaced } from "../../support/fakes/never-replaced.js";
-import { makeTempDir } from "../../support/temp-dir.js";
+import { tempPathForTest } from "../../support/vitest/fixtures.js";
 
 export const hourMs = 3_600_000;
 const idle = { dataId: "other", savedMs: 0, archivedIndex: 0, archivedUntilMs: 0 };
 const random = seededRandom(1);
 
-export async function tempPath(): Promise<string> {
-  const { path, remove } = await makeTempDir("bucket");
-  onTestFinished(remove);
-  return path;
-}
+export const tempPath = (): Promise<string> => tempPathForTest("bucket");
 
 interface StartOptions extends Partial<BackupOptions> {
   readonly recipientsFile?: string;

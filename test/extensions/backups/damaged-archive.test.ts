@@ -6,7 +6,7 @@
 import { existsSync } from "node:fs";
 import { appendFile, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { utf8Bytes } from "../../../src/base/bytes.js";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { encodeRaftRequest } from "../../../src/core/apply/raft-request.js";
@@ -17,18 +17,13 @@ import { encodeSegmentStart, formatVersion } from "../../../src/extensions/backu
 import { LeaseGrantRequest, PutRequest } from "../../../src/gen/etcdserver.js";
 import { ArchivedMember, restored } from "../../support/fakes/archived-member.js";
 import { run } from "../../support/fakes/fake-host.js";
-import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
+import { forEachTest, tempDirForEachTest } from "../../support/vitest/fixtures.js";
 
-let directory: TempDir;
-let member: ArchivedMember;
-beforeEach(async () => {
-  directory = await makeTempDir("damage");
-  member = await ArchivedMember.start(directory.path);
-});
-afterEach(async () => {
-  await member.archiver.stop();
-  await directory.remove();
-});
+const directory = tempDirForEachTest("damage");
+const member = forEachTest(
+  () => ArchivedMember.start(directory.path),
+  (member) => member.archiver.stop(),
+);
 
 function put(to: ArchivedMember, count: number): void {
   const body = PutRequest.encode(newMessage(PutRequest, { key: utf8Bytes("k") })).finish();

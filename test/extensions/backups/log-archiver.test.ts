@@ -1,23 +1,18 @@
 /** If these fail, a busy cluster's log is never cut, or a restore to a quiet time leaves out writes. */
 
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { utf8Bytes } from "../../../src/base/bytes.js";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { endOfLog } from "../../../src/extensions/backups/log-end.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
 import { ArchivedMember, restored } from "../../support/fakes/archived-member.js";
-import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
+import { forEachTest, tempDirForEachTest } from "../../support/vitest/fixtures.js";
 
-let directory: TempDir;
-let member: ArchivedMember;
-beforeEach(async () => {
-  directory = await makeTempDir("archiver");
-  member = await ArchivedMember.start(directory.path);
-});
-afterEach(async () => {
-  await member.archiver.stop();
-  await directory.remove();
-});
+const directory = tempDirForEachTest("archiver");
+const member = forEachTest(
+  () => ArchivedMember.start(directory.path),
+  (member) => member.archiver.stop(),
+);
 
 const put = (): void =>
   member.apply("Put", PutRequest.encode(newMessage(PutRequest, { key: utf8Bytes("k") })).finish());

@@ -164,37 +164,33 @@ test("a restore brings back the keys, leases and users of any revision and time"
     fc.array(step, { minLength: 1, maxLength: 60 }),
     fc.nat(),
     async (steps, choice) => {
-      const directory = await makeTempDir("archive-run");
-      try {
-        const member = await ArchivedMember.start(directory.path);
-        const model = new Model();
-        const byRevision = new Map<number, Content>();
-        const byTime: (readonly [timeMs: number, content: Content])[] = [];
-        const note = (): void => {
-          byRevision.set(model.revision, model.content());
-          byTime.push([member.nowMs, model.content()]);
-        };
-        await member.snapshot();
+      await using directory = await makeTempDir("archive-run");
+      const member = await ArchivedMember.start(directory.path);
+      const model = new Model();
+      const byRevision = new Map<number, Content>();
+      const byTime: (readonly [timeMs: number, content: Content])[] = [];
+      const note = (): void => {
+        byRevision.set(model.revision, model.content());
+        byTime.push([member.nowMs, model.content()]);
+      };
+      await member.snapshot();
+      note();
+      for (const [at, step] of steps.entries()) {
+        member.requestMs = at % 3 === 0 ? 1_000 : 0;
+        await take(member, step, model.revision + 1);
+        model.take(step);
+        expect(member.revision).toBe(model.revision);
         note();
-        for (const [at, step] of steps.entries()) {
-          member.requestMs = at % 3 === 0 ? 1_000 : 0;
-          await take(member, step, model.revision + 1);
-          model.take(step);
-          expect(member.revision).toBe(model.revision);
-          note();
-        }
-        await member.rest();
-        await member.archiver.stop();
-        expect(member.failures).toEqual([]);
-        const [revision, atRevision] = [...byRevision][choice % byRevision.size]!;
-        expect(contentOf(await restored(directory.path, { kind: "revision", revision }))).toEqual(atRevision);
-        const [timeMs] = byTime[choice % byTime.length]!;
-        const atTime = byTime.findLast(([ms]) => ms <= timeMs)![1];
-        expect(contentOf(await restored(directory.path, { kind: "time", timeMs }))).toEqual(atTime);
-        expect(contentOf(await restored(directory.path, { kind: "newest" }))).toEqual(model.content());
-      } finally {
-        await directory.remove();
       }
+      await member.rest();
+      await member.archiver.stop();
+      expect(member.failures).toEqual([]);
+      const [revision, atRevision] = [...byRevision][choice % byRevision.size]!;
+      expect(contentOf(await restored(directory.path, { kind: "revision", revision }))).toEqual(atRevision);
+      const [timeMs] = byTime[choice % byTime.length]!;
+      const atTime = byTime.findLast(([ms]) => ms <= timeMs)![1];
+      expect(contentOf(await restored(directory.path, { kind: "time", timeMs }))).toEqual(atTime);
+      expect(contentOf(await restored(directory.path, { kind: "newest" }))).toEqual(model.content());
     },
   );
   await fc.assert(property, { numRuns: runs(60) });

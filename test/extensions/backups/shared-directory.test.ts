@@ -28,11 +28,10 @@ import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { ArchivedMember, restored, startMs } from "../../support/fakes/archived-member.js";
 import { run } from "../../support/fakes/fake-host.js";
 import { neverReplaced } from "../../support/fakes/never-replaced.js";
-import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
+import { tempDirForEachTest } from "../../support/vitest/fixtures.js";
 
 const hourMs = 3_600_000;
 const random = seededRandom(1);
-let directory: TempDir;
 let nowMs: number;
 let clusters: Cluster[];
 const never = () => () => {};
@@ -43,14 +42,13 @@ const clock: Clock = {
   every: never,
   after: never,
 };
-beforeEach(async () => {
-  directory = await makeTempDir("shared-backups");
+const directory = tempDirForEachTest("shared-backups");
+beforeEach(() => {
   nowMs = startMs;
   clusters = [];
 });
 afterEach(async () => {
   for (const cluster of clusters) await cluster.stop();
-  await directory.remove();
 });
 
 /** All have the same member name, cluster id and member id. Each keeps two snapshots. */

@@ -1,5 +1,5 @@
 /** Backups across a change of role. If these fail, `snapshot restore` exits with 0 and a state that the cluster never had. */
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { utf8Bytes } from "../../../src/base/bytes.js";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { encodeRaftRequest, RequestField } from "../../../src/core/apply/raft-request.js";
@@ -9,19 +9,16 @@ import { LogTail } from "../../../src/extensions/standby/log-tail.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
 import { HandOver, PlaceEntry, StandbyEntry, StandbyTakeHead } from "../../../src/gen/quorate.js";
 import { ArchivedMember, restored } from "../../support/fakes/archived-member.js";
-import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
+import { forEachTest, tempDirForEachTest } from "../../support/vitest/fixtures.js";
 
-let directory: TempDir;
-let member: ArchivedMember;
+const directory = tempDirForEachTest("timelines");
+const member = forEachTest(() => ArchivedMember.start(directory.path));
 beforeEach(async () => {
-  directory = await makeTempDir("timelines");
-  member = await ArchivedMember.start(directory.path);
   step({ $case: "came", value: { history: "a", endpoints: [] } });
   put();
   await member.snapshot();
   put();
 });
-afterEach(() => directory.remove());
 
 const put = (): void =>
   member.apply("Put", PutRequest.encode(newMessage(PutRequest, { key: utf8Bytes("k") })).finish());

@@ -4,6 +4,7 @@ import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { startServer } from "../../../src/embedded/testing.js";
+import { enableRoot } from "../../support/clients/enable-auth.js";
 import { postJson } from "../../support/clients/http-post.js";
 import { run } from "../../support/fakes/fake-host.js";
 import { tempPath } from "./bucket-cluster.js";
@@ -12,9 +13,7 @@ test("the archived log has a login without its token, and restores the writes af
   const backupDir = await tempPath();
   await using server = await startServer({ backupDir, bcryptCost: 4 });
   const { auth } = server.client();
-  await auth.userAdd("root", { password: "pw" });
-  await auth.userGrantRole("root", "root");
-  await auth.enable();
+  await enableRoot(auth, "pw");
   const names = () => readdir(backupDir);
   // An earlier login would be in no archived log.
   await expect.poll(async () => (await names()).some((name) => name.endsWith(".db"))).toBe(true);

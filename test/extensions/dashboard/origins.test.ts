@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { startServer } from "../../../src/embedded/testing.js";
+import { enableRoot } from "../../support/clients/enable-auth.js";
 import { postJson } from "../../support/clients/http-post.js";
 
 test.each(["http://a.example", "http://c.example:8080,http://a.example:80"])(
@@ -20,9 +21,7 @@ test.each(["http://a.example", "http://c.example:8080,http://a.example:80"])(
 test("a valid token admits no other site to a member with a dashboard", async () => {
   await using server = await startServer({ enableDashboard: true, bcryptCost: 4 });
   const { auth } = server.client();
-  await auth.userAdd("root", { password: "pw" });
-  await auth.userGrantRole("root", "root");
-  await auth.enable();
+  await enableRoot(auth, "pw");
   const { body } = await postJson(`${server.endpoint}/v3/auth/authenticate`, {
     name: "root",
     password: "pw",

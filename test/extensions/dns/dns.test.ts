@@ -5,6 +5,7 @@ import { Resolver } from "node:dns/promises";
 import { once } from "node:events";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { connect, type QuorateClient } from "../../../src/client/index.js";
+import { enableRoot } from "../../support/clients/enable-auth.js";
 import { freePorts } from "../../support/network/ports.js";
 import { planCluster, startMember } from "../../support/processes/cluster.js";
 import { ProcessCluster } from "../../support/processes/process-cluster.js";
@@ -120,9 +121,7 @@ test("names outside of the zones are refused, and counted", async () => {
 });
 
 test("after authentication was switched on, DNS still answers, also with changes", async () => {
-  await client.auth.userAdd("root", { password: "secret" });
-  await client.auth.userGrantRole("root", "root");
-  await client.auth.enable();
+  await enableRoot(client.auth, "secret");
   const root = connect({ endpoints: cluster.endpoints, auth: { user: "root", password: "secret" } });
   try {
     await root.kv.put(`${path}/guarded`, '{"host":"10.0.4.1"}');
@@ -141,7 +140,7 @@ test("a member whose DNS port is taken does not start, and says which port it is
   taken.bind(0, "127.0.0.1");
   await once(taken, "listening");
   const { port } = taken.address();
-  const plan = await planCluster(1);
+  await using plan = await planCluster(1);
   const extraArgs = [`--dns-listen=127.0.0.1:${port}`];
   const member = startMember(requireOurBinary(), plan.members[0]!, { members: plan.members, extraArgs });
   try {
@@ -149,6 +148,5 @@ test("a member whose DNS port is taken does not start, and says which port it is
     expect(member.process.stderr.text).toContain(`127.0.0.1:${port}: bind: address already in use`);
   } finally {
     taken.close();
-    await plan.directory.remove();
   }
 });

@@ -5,9 +5,9 @@ import { run } from "../../support/fakes/fake-host.js";
 import { startMember } from "../../support/processes/cluster.js";
 import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
+import { forAllTests } from "../../support/vitest/fixtures.js";
 
 const binary = requireOurBinary();
-let cluster: ProcessCluster;
 const clients: QuorateClient[] = [];
 
 /** The defaults of a few seconds are too short for a log-in on a loaded machine. */
@@ -21,8 +21,11 @@ const limit = (line: string, user: string) =>
     },
   );
 
+const cluster = forAllTests(
+  () => ProcessCluster.start(binary, { count: 3, extraArgs: ["--bcrypt-cost=4"] }),
+  "destroy",
+);
 beforeAll(async () => {
-  cluster = await ProcessCluster.start(binary, { count: 3, extraArgs: ["--bcrypt-cost=4"] });
   const root = connect({ endpoints: [...cluster.endpoints], auth: { user: "root", password: "pw" } });
   for (const name of ["root", "app"]) {
     await root.auth.userAdd(name, { password: "pw" });
@@ -34,10 +37,7 @@ beforeAll(async () => {
   const auth = { user: "app", password: "pw" };
   clients.push(root, ...cluster.endpoints.map((endpoint) => connect({ endpoints: [endpoint], auth })));
 });
-afterAll(async () => {
-  await Promise.all(clients.map((client) => client.close()));
-  await cluster.destroy();
-});
+afterAll(() => Promise.all(clients.map((client) => client.close())));
 
 test("writes through all members at once stop exactly at the limit, which only root may change", async () => {
   expect(await limit("set user app --keys 10", "app")).toMatchObject({ exitCode: 1 });
@@ -65,20 +65,16 @@ test("writes through all members at once stop exactly at the limit, which only r
 
   const [member] = cluster.members;
   await member!.stop();
-  const again = startMember(binary, member!.plan, {
+  await using again = startMember(binary, member!.plan, {
     members: cluster.members.map(({ plan }) => plan),
     extraArgs: [],
   });
-  try {
-    await again.healthy();
-    const { out } = await limit("list -w json", "root");
-    const listed = { kind: "user", name: "app", keys: 11, keysMax: 10, bytes: 82, bytesMax: 1024 };
-    expect(JSON.parse(out.toString())).toEqual({ limits: [listed] });
-    expect(await put(apps[0]!, "app/new")).toContain("the limit of 10 keys");
-    const { body } = await again.get("/metrics");
-    expect(body).toContain('quorate_limit_used{kind="user",name="app",unit="keys"} 11\n');
-    expect(body).toContain('quorate_limit{kind="user",name="app",unit="bytes"} 1024\n');
-  } finally {
-    await again.process.kill();
-  }
+  await again.healthy();
+  const { out } = await limit("list -w json", "root");
+  const listed = { kind: "user", name: "app", keys: 11, keysMax: 10, bytes: 82, bytesMax: 1024 };
+  expect(JSON.parse(out.toString())).toEqual({ limits: [listed] });
+  expect(await put(apps[0]!, "app/new")).toContain("the limit of 10 keys");
+  const { body } = await again.get("/metrics");
+  expect(body).toContain('quorate_limit_used{kind="user",name="app",unit="keys"} 11\n');
+  expect(body).toContain('quorate_limit{kind="user",name="app",unit="bytes"} 1024\n');
 });

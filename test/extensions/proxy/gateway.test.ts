@@ -1,10 +1,10 @@
 /** `etcd gateway start`: a program that knows one fixed address reaches whichever member is there. */
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
-import { type AddressInfo, connect, createServer, type Server } from "node:net";
+import { connect, createServer, type Server } from "node:net";
 import { text } from "node:stream/consumers";
 import { afterEach, expect, test } from "vitest";
-import { freePorts } from "../../support/network/ports.js";
+import { freePorts, listenOnLoopback } from "../../support/network/ports.js";
 import { runToEnd, TestProcess } from "../../support/processes/child-process.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
 
@@ -26,8 +26,8 @@ async function startMember(name: string): Promise<string> {
     socket.on("end", () => socket.end(`${name}:${received}`));
   });
   members.push(server);
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const port = await listenOnLoopback(server);
+  return `127.0.0.1:${port}`;
 }
 
 const { path } = requireOurBinary();

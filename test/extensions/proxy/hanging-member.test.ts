@@ -1,16 +1,14 @@
-/** A member that accepts connections and says nothing does not hold the clients of the proxy for long. */
-import { once } from "node:events";
-import { type AddressInfo, createServer } from "node:net";
+import { createServer } from "node:net";
 import { expect, test } from "vitest";
 import { startQuorate } from "../../cli/one-quorate.js";
 import { httpGet } from "../../support/clients/http-get.js";
+import { listenOnLoopback } from "../../support/network/ports.js";
 import { ask, startProxy } from "./start-proxy.js";
 
 test("after a call that got no answer, the next one goes to another member", async () => {
   const silent = createServer(() => {});
-  await once(silent.listen(0, "127.0.0.1"), "listening");
+  const port = await listenOnLoopback(silent);
   const member = await startQuorate();
-  const { port } = silent.address() as AddressInfo;
   const proxy = await startProxy([`--endpoints=127.0.0.1:${port},${member.endpoint}`]);
   const put = (timeout: string): Promise<string> =>
     ask([`--endpoints=${proxy.endpoint}`, `--command-timeout=${timeout}`], ["put", "a", "1"]);

@@ -1,27 +1,26 @@
 /** Clients share watches at the member. If this fails, one that has lost its right is still fed, or takes the watch of another with it. */
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import type { QuorateClient } from "../../../src/client/index.js";
-import { startServer, type TestServer } from "../../../src/embedded/testing.js";
+import { startServer } from "../../../src/embedded/testing.js";
 import { StatusCode } from "../../../src/http2/rpc.js";
+import { enableRoot } from "../../support/clients/enable-auth.js";
 import { httpGet } from "../../support/clients/http-get.js";
 import { postJson } from "../../support/clients/http-post.js";
 import { RawClient, type WatchSession } from "../../support/clients/watch-session.js";
+import { forAllTests } from "../../support/vitest/fixtures.js";
 import { type RunningProxy, startProxy } from "./start-proxy.js";
 
 const password = "pw";
 
-let member: TestServer;
 let root: QuorateClient;
 let proxy: RunningProxy;
 let connection: RawClient;
 let userCount = 0;
 
+const member = forAllTests(() => startServer({ bcryptCost: 4 }), "stop");
 beforeAll(async () => {
-  member = await startServer({ bcryptCost: 4 });
   const { auth } = member.client();
-  await auth.userAdd("root", { password });
-  await auth.userGrantRole("root", "root");
-  await auth.enable();
+  await enableRoot(auth, password);
   root = member.client({ auth: { user: "root", password } });
   proxy = await startProxy([`--endpoints=${member.endpoint}`]);
   connection = new RawClient(proxy.endpoint);
@@ -29,7 +28,6 @@ beforeAll(async () => {
 afterAll(async () => {
   connection?.close();
   await proxy?.process.kill();
-  await member?.stop();
 });
 
 async function newUser() {

@@ -14,21 +14,16 @@ import { httpGet } from "../../support/clients/http-get.js";
 import { openPost } from "../../support/clients/http-post.js";
 import { run } from "../../support/fakes/fake-host.js";
 import { freePorts } from "../../support/network/ports.js";
-import {
-  type ClusterPlan,
-  planCluster,
-  type RunningMember,
-  startMember,
-} from "../../support/processes/cluster.js";
+import { planCluster, type RunningMember, startMember } from "../../support/processes/cluster.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
+import { forAllTests } from "../../support/vitest/fixtures.js";
 
-let plan: ClusterPlan;
 let members: readonly RunningMember[];
 let client: QuorateClient;
 let ownUrl: string;
 
+const plan = forAllTests(() => planCluster(3), Symbol.asyncDispose);
 beforeAll(async () => {
-  plan = await planCluster(3);
   const [ownPort] = await freePorts(1);
   ownUrl = `http://127.0.0.1:${ownPort}`;
   members = plan.members.map((member, at) => {
@@ -46,7 +41,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await client.close();
   await Promise.all(members.map((member) => member.process.kill()));
-  await plan.directory.remove();
 });
 
 /** Asks member `at`. */

@@ -10,23 +10,19 @@ import { readRootSecret } from "../../../src/extensions/root-password/password-f
 import { passwordHasher } from "../../../src/server/password-hasher.js";
 import { postJson } from "../../support/clients/http-post.js";
 import { freePorts } from "../../support/network/ports.js";
-import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
+import { tempDirForEachTest } from "../../support/vitest/fixtures.js";
 
 const hash = await passwordHasher.hash("secret", 4);
-let directory: TempDir;
 let urls: readonly string[];
 let warnings: string[];
 const servers: QuorateServer[] = [];
 
+const directory = tempDirForEachTest("root-password");
 beforeEach(async () => {
-  directory = await makeTempDir("root-password");
   urls = (await freePorts(4)).map((port) => `http://127.0.0.1:${port}`);
   warnings = [];
 });
-afterEach(async () => {
-  await Promise.all(servers.splice(0).map((server) => server.stop()));
-  await directory.remove();
-});
+afterEach(() => Promise.all(servers.splice(0).map((server) => server.stop())));
 
 function saved(content: string | Buffer): string {
   const path = join(directory.path, "password");

@@ -11,6 +11,7 @@ import {
 } from "../../../src/embedded/testing.js";
 import { Forwarder } from "../../../src/net/api/routing/forwarder.js";
 import { serverOf } from "../../net/api/routing/degrade.js";
+import { enableRoot } from "../../support/clients/enable-auth.js";
 import { postJson } from "../../support/clients/http-post.js";
 import { caughtUp } from "./sites.js";
 
@@ -23,9 +24,7 @@ let token: string;
 beforeAll(async () => {
   primary = await startCluster({ flags: { bcryptCost: 4 } });
   const { auth } = primary.client();
-  await auth.userAdd("root", { password: "pw" });
-  await auth.userGrantRole("root", "root");
-  await auth.enable();
+  await enableRoot(auth, "pw");
   const standbyOf = primary.members.map(({ endpoint }) => endpoint);
   standby = await startServer({ standbyOf, standbyForward: true, standbyUser: "root:pw" });
   client = standby.client(root);

@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { QuorateClient } from "../../../src/client/index.js";
 import { DirectorySource } from "../../../src/extensions/standby/directory-source.js";
-import { makeTempDir } from "../../support/temp-dir.js";
+import { tempPathForTest } from "../../support/vitest/fixtures.js";
 import { longTest } from "../../support/vitest/long-test.js";
 import { caughtUp, server, typed } from "./sites.js";
 
@@ -18,8 +18,7 @@ function hasKey({ kv }: QuorateClient, key: string): Promise<void> {
 
 /** The first site is lost, rebuilt as a standby of the second, and promoted again. */
 async function failback(rebuiltWith: (backupDir: string) => { backupDir?: string }) {
-  const { path: backupDir, remove } = await makeTempDir("failback");
-  onTestFinished(remove);
+  const backupDir = await tempPathForTest("failback");
   const lost = await server({ backupDir });
   await lost.client().kv.put("first", "1");
   await hasBackup(lost.client());

@@ -6,6 +6,7 @@ import { LiveCopies } from "../../../src/client/live/live-copies.js";
 import type { LiveSource } from "../../../src/client/live/live-source.js";
 import { startCluster } from "../../../src/embedded/testing.js";
 import { startProxy } from "../../client/breaking-proxy.js";
+import { enableRoot } from "../../support/clients/enable-auth.js";
 import { advised, type } from "../../support/manual/advice.js";
 import { patienceMs } from "../../support/patience.js";
 import { longTest } from "../../support/vitest/long-test.js";
@@ -181,9 +182,7 @@ longTest(
     const flags = { ...(await lastingSite()), bcryptCost: 4 };
     const primary = await server(flags);
     const { auth } = primary.client();
-    await auth.userAdd("root", { password: "pw" });
-    await auth.userGrantRole("root", "root");
-    await auth.enable();
+    await enableRoot(auth, "pw");
     const login = { auth: { user: "root", password: "pw" } };
     const standby = await server({ standbyOf: [primary.endpoint], standbyUser: "root:pw" });
     await replicated(primary.client(login), standby.endpoint);

@@ -8,6 +8,7 @@ import { branch, newTimeline } from "../../../src/core/timelines/timelines.js";
 import { quietClock } from "../../../src/embedded/quiet-clock.js";
 import type { ServerFlags } from "../../../src/embedded/testing.js";
 import { embedMember } from "../../../src/server/embed.js";
+import { enableRoot } from "../../support/clients/enable-auth.js";
 import { run } from "../../support/fakes/fake-host.js";
 import { longTest } from "../../support/vitest/long-test.js";
 import { cases } from "../../support/vitest/runs.js";
@@ -84,18 +85,12 @@ test("of two sites that are restored from one snapshot, the one with the flag fo
 const withPasswords = { bcryptCost: 4, standbyUser: "root:pw" };
 const asRoot = { auth: { user: "root", password: "pw" } };
 
-async function enableAuth({ auth }: QuorateClient): Promise<void> {
-  await auth.userAdd("root", { password: "pw" });
-  await auth.userGrantRole("root", "root");
-  await auth.enable();
-}
-
 test.for(["it", "a third site"])(
   "with passwords, an old primary meets a site that was demoted in favor of %s",
   async (to) => {
     const a = { ...(await lastingSite()), ...withPasswords };
     const old = await server(a);
-    await enableAuth(old.client());
+    await enableRoot(old.client().auth, "pw");
     const b = await server({ standbyOf: [old.endpoint], ...withPasswords });
     await replicated(old.client(asRoot), b.endpoint);
     await old.stop();
@@ -129,7 +124,7 @@ test.for(cases(["primary"], ["standby"]))(
       standbyOf: [first.endpoint],
       ...(role === "standby" ? atAddress : {}),
     });
-    await enableAuth(first.client());
+    await enableRoot(first.client().auth, "pw");
     await replicated(first.client(asRoot), second.endpoint);
     if (role === "primary") {
       // A resume asks the other sites for news, and whoever sees that answers.

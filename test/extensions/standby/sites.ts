@@ -5,7 +5,7 @@ import { type ServerFlags, startServer, type TestServer } from "../../../src/emb
 import { startProxy } from "../../client/breaking-proxy.js";
 import { run } from "../../support/fakes/fake-host.js";
 import { freePorts } from "../../support/network/ports.js";
-import { makeTempDir } from "../../support/temp-dir.js";
+import { tempPathForTest } from "../../support/vitest/fixtures.js";
 
 export interface TwoSites {
   readonly first: TestServer;
@@ -49,8 +49,7 @@ export function clientOf(
 export async function lastingSite(
   scheme = "http",
 ): Promise<ServerFlags & { readonly listenClientUrls: string }> {
-  const { path, remove } = await makeTempDir("site");
-  onTestFinished(remove);
+  const path = await tempPathForTest("site");
   const [port] = await freePorts(1);
   return { dataDir: path, listenClientUrls: `${scheme}://127.0.0.1:${port}` };
 }

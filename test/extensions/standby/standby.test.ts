@@ -2,17 +2,14 @@
 import { expect, onTestFinished, test } from "vitest";
 import { GrpcCode, type QuorateClient } from "../../../src/client/index.js";
 import { startCluster, type TestServer } from "../../../src/embedded/testing.js";
+import { enableRoot } from "../../support/clients/enable-auth.js";
 import { run } from "../../support/fakes/fake-host.js";
 import { freePorts } from "../../support/network/ports.js";
-import { makeTempDir } from "../../support/temp-dir.js";
+import { tempPathForTest } from "../../support/vitest/fixtures.js";
 import { longTest } from "../../support/vitest/long-test.js";
 import { caughtUp, replicated, server } from "./sites.js";
 
-async function temporaryDirectory(): Promise<string> {
-  const { path, remove } = await makeTempDir("standby");
-  onTestFinished(remove);
-  return path;
-}
+const temporaryDirectory = (): Promise<string> => tempPathForTest("standby");
 
 async function standbyOf(first: TestServer): Promise<TestServer> {
   return server({ standbyOf: [first.endpoint] });
@@ -180,9 +177,7 @@ test("a standby of an empty cluster does not take the store of another one that 
 test("a standby of a cluster with users needs root, and then has the same users", async () => {
   const first = await server({ bcryptCost: 4 });
   const { auth } = first.client();
-  await auth.userAdd("root", { password: "pw" });
-  await auth.userGrantRole("root", "root");
-  await auth.enable();
+  await enableRoot(auth, "pw");
   const login = { auth: { user: "root", password: "pw" } };
   const a = first.client(login);
   await a.kv.put("secret", "1");

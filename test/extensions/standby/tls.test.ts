@@ -1,14 +1,13 @@
 /** Only the standby has --standby-* flags for TLS. If this fails, the old primary accepts writes beside the new one, or never again. */
 import { readFileSync } from "node:fs";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { writeTlsFiles } from "../../support/certificates/certificates.js";
-import { makeTempDir } from "../../support/temp-dir.js";
+import { tempPathForTest } from "../../support/vitest/fixtures.js";
 import { longTest } from "../../support/vitest/long-test.js";
 import { lastingSite, outcomeOfPut, replicated, server, typed } from "./sites.js";
 
 async function sites({ isMutual }: { readonly isMutual: boolean }) {
-  const { path, remove } = await makeTempDir("tls");
-  onTestFinished(remove);
+  const path = await tempPathForTest("tls");
   const files = await writeTlsFiles(path);
   const served = {
     ...{ certFile: files.server.cert, keyFile: files.server.key },

@@ -1,6 +1,4 @@
-/** If these fail, a collector that is away fills the log, or delays the stop of each member. */
-import { once } from "node:events";
-import { type AddressInfo, createServer, type Socket } from "node:net";
+import { createServer, type Socket } from "node:net";
 import { expect, test } from "vitest";
 import { Counter } from "../../../src/base/etcd/metrics.js";
 import { silentLogger } from "../../../src/base/logger.js";
@@ -9,6 +7,7 @@ import type { Clock } from "../../../src/core/ports/clock.js";
 import { type Span, SpanExporter } from "../../../src/extensions/tracing/span-exporter.js";
 import { RpcStatus, StatusCode } from "../../../src/http2/rpc.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
+import { listenOnLoopback } from "../../support/network/ports.js";
 import { TraceCollector } from "../../support/network/trace-collector.js";
 
 const span: Span = {
@@ -67,9 +66,9 @@ test("a collector that is away is logged once", async () => {
 
 test("a collector that hangs does not hold up the stop of a member", async () => {
   const sockets: Socket[] = [];
-  const hanging = createServer((socket) => sockets.push(socket.resume())).listen(0, "127.0.0.1");
-  await once(hanging, "listening");
-  const { exporter, warnings } = exporterTo((hanging.address() as AddressInfo).port);
+  const hanging = createServer((socket) => sockets.push(socket.resume()));
+  const port = await listenOnLoopback(hanging);
+  const { exporter, warnings } = exporterTo(port);
   exporter.add(span);
   await exporter.close();
   // It did not wait until the collector was given up.

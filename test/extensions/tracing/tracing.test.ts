@@ -1,23 +1,20 @@
 /** If these fail, a trace through a program and its store ends at the store. */
 
 import { Metadata } from "@grpc/grpc-js";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { startCluster, startServer as startMember } from "../../../src/embedded/testing.js";
 import { PutRequest, RangeRequest } from "../../../src/gen/etcdserver.js";
 import { GrpcJsClient } from "../../http2/grpc-js-client.js";
 import { type SeenSpan, TraceCollector } from "../../support/network/trace-collector.js";
+import { forEachTest } from "../../support/vitest/fixtures.js";
 
 const trace = "4bf92f3577b34da6a3ce929d0e0e4736";
 const span = "00f067aa0ba902b7";
 
 const partsOfWrite = ["apply", "sync the log", "wait for a quorum", "wait for the leader"];
 
-let collector: TraceCollector;
-beforeEach(async () => {
-  collector = await TraceCollector.start();
-});
-afterEach(() => collector.close());
+const collector = forEachTest(() => TraceCollector.start(), "close");
 
 /** Names of the parts of a call, sorted. */
 const partsOf = (call: SeenSpan): readonly string[] =>

@@ -1,11 +1,11 @@
 /** Our server in a cluster of etcd members. If this fails, nobody can move a running cluster without a stop. */
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { beforeAll, describe, expect, test } from "vitest";
 import type { QuorateClient } from "../../../src/client/index.js";
 import type { MemberPlan } from "../../support/processes/cluster.js";
 import { addLearner, eventually, peerHash, startMixed } from "../../support/processes/mixed-cluster.js";
-import type { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
 import { pinnedEtcdBinary } from "../../support/tools/go-tools.js";
+import { forAllTests } from "../../support/vitest/fixtures.js";
 import { leaveOut } from "../../support/vitest/leave-out.js";
 
 const etcd = await pinnedEtcdBinary();
@@ -16,20 +16,18 @@ describe("a learner that joins an etcd cluster with the flags that etcd itself w
     return;
   }
   const ours = requireOurBinary();
-  let cluster: ProcessCluster;
   let old: MemberPlan;
   let learner: MemberPlan;
   let client: QuorateClient;
 
+  const cluster = forAllTests(() => startMixed(etcd, 1, 2), "destroy");
   beforeAll(async () => {
-    cluster = await startMixed(etcd, 1, 2);
     [old, learner] = cluster.plans as [MemberPlan, MemberPlan];
     client = cluster.clientOf(old);
     await write(0);
     await client.kv.compact(8);
     await addLearner(cluster, ours, learner, old);
   });
-  afterAll(() => cluster.destroy());
 
   async function write(round: number): Promise<void> {
     for (let at = 0; at < 10; at++) await client.kv.put(`key ${at % 4}`, `value ${round} ${at}`);

@@ -216,15 +216,11 @@ describe.concurrent("a snapshot from an etcd leader", () => {
 
   test(bumpedTitle, async () => {
     const [etcd, flags] = [await binaryOf("3.7"), shortLogFlags("3.7")];
-    const cluster = await startMixed(etcd, 1, 2, flags);
-    try {
-      const [member] = cluster.plans;
-      await cluster.clientOf(member!).kv.put("before", "");
-      await restoreAsOperator(cluster);
-      await cluster.startMember(etcd, member!, [member!], flags).healthy();
-      await expectEqualLearner(cluster);
-    } finally {
-      await cluster.destroy();
-    }
+    await using cluster = await startMixed(etcd, 1, 2, flags);
+    const [member] = cluster.plans;
+    await cluster.clientOf(member!).kv.put("before", "");
+    await restoreAsOperator(cluster);
+    await cluster.startMember(etcd, member!, [member!], flags).healthy();
+    await expectEqualLearner(cluster);
   });
 });

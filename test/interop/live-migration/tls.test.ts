@@ -30,37 +30,32 @@ function checkAs(member: MemberPlan, ...flags: readonly string[]): Promise<Outco
 if ("missing" in etcd) leaveOut([title], etcd.missing);
 else
   test(title, async () => {
-    const directory = await makeTempDir("tokens");
+    await using directory = await makeTempDir("tokens");
     const flags = ["--peer-cert-allowed-cn=server", "--bcrypt-cost=4", await signedTokens(directory.path)];
-    const cluster = await startMixed(etcd, 1, 2, flags, { tls: "mutual" });
-    try {
-      const [old, ours] = cluster.plans;
-      await addUsers(cluster.clientOf(old!), "app/");
-      const admins = [old!, ours!].map((member) => cluster.clientOf(member, root));
-      expect((await checkAs(old!)).error).toContain("log in as an administrator with --user");
-      expect((await checkAs(old!, "--user=root:secret")).out.toString()).toContain(
-        "Nothing blocks a migration",
-      );
-      const joined = await addLearner(cluster, requireOurBinary(), ours!, old!, flags, root);
-      await promoteLearner(admins[0]!);
-      await joined.healthy();
-      for (const leader of [old!, ours!]) {
-        await lead(leader, admins);
-        for (const [one, other] of [
-          [old!, ours!],
-          [ours!, old!],
-        ]) {
-          const client = cluster.clientOf(other!, { token: await tokenFrom(one!, app) });
-          const { ID: lease } = await client.leases.grant(60);
-          await client.kv.put("app/key", one!.name, { lease });
-          expect((await client.leases.keepAliveOnce(lease)).TTL).toBe(60n);
-          expect((await client.kv.get("app/key")).kvs[0]!.value.toString()).toBe(one!.name);
-          await expect(client.kv.get("key")).rejects.toThrow("permission denied");
-        }
+    await using cluster = await startMixed(etcd, 1, 2, flags, { tls: "mutual" });
+    const [old, ours] = cluster.plans;
+    await addUsers(cluster.clientOf(old!), "app/");
+    const admins = [old!, ours!].map((member) => cluster.clientOf(member, root));
+    expect((await checkAs(old!)).error).toContain("log in as an administrator with --user");
+    expect((await checkAs(old!, "--user=root:secret")).out.toString()).toContain(
+      "Nothing blocks a migration",
+    );
+    const joined = await addLearner(cluster, requireOurBinary(), ours!, old!, flags, root);
+    await promoteLearner(admins[0]!);
+    await joined.healthy();
+    for (const leader of [old!, ours!]) {
+      await lead(leader, admins);
+      for (const [one, other] of [
+        [old!, ours!],
+        [ours!, old!],
+      ]) {
+        const client = cluster.clientOf(other!, { token: await tokenFrom(one!, app) });
+        const { ID: lease } = await client.leases.grant(60);
+        await client.kv.put("app/key", one!.name, { lease });
+        expect((await client.leases.keepAliveOnce(lease)).TTL).toBe(60n);
+        expect((await client.kv.get("app/key")).kvs[0]!.value.toString()).toBe(one!.name);
+        await expect(client.kv.get("key")).rejects.toThrow("permission denied");
       }
-      cluster.expectAllRun();
-    } finally {
-      await cluster.destroy();
-      await directory.remove();
     }
+    cluster.expectAllRun();
   });

@@ -1,5 +1,5 @@
 /** One of our members with a vote among etcd members, which may lead. Clients work on whichever member they use, and whoever leads. */
-import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { afterEach, beforeAll, describe, expect, test } from "vitest";
 import type { QuorateClient } from "../../../src/client/index.js";
 import type { MemberPlan } from "../../support/processes/cluster.js";
 import {
@@ -11,9 +11,9 @@ import {
   startMixed,
   tokenFrom,
 } from "../../support/processes/mixed-cluster.js";
-import type { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
 import { etcdOf } from "../../support/tools/go-tools.js";
+import { forAllTests } from "../../support/vitest/fixtures.js";
 import { leaveOut } from "../../support/vitest/leave-out.js";
 
 const etcd = await etcdOf("3.5");
@@ -24,13 +24,12 @@ describe("two etcd members and one of ours", () => {
     return;
   }
   const ours = requireOurBinary();
-  let cluster: ProcessCluster;
   let names: readonly MemberPlan[];
   let clients: readonly QuorateClient[];
   const admin = { user: "root", password: "secret" };
 
+  const cluster = forAllTests(() => startMixed(etcd, 2, 3), "destroy");
   beforeAll(async () => {
-    cluster = await startMixed(etcd, 2, 3);
     names = cluster.plans;
     clients = names.map((member) => cluster.clientOf(member));
     const joined = await addLearner(cluster, ours, names[2]!, names[0]!);
@@ -40,7 +39,6 @@ describe("two etcd members and one of ours", () => {
     await clients[0]!.auth.userGrantRole(admin.user, "root");
   });
   afterEach(() => cluster.expectAllRun());
-  afterAll(() => cluster.destroy());
 
   async function expectEqualHashes(): Promise<void> {
     const { header } = await clients[0]!.kv.get("a");

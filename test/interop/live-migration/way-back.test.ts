@@ -1,11 +1,11 @@
 /** An etcd member in a cluster of ours. If this fails, there is no way back from quorate without a stop. */
-import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { afterEach, beforeAll, describe, expect, test } from "vitest";
 import type { QuorateClient } from "../../../src/client/index.js";
 import type { MemberPlan } from "../../support/processes/cluster.js";
 import { addLearner, eventually, peerHash, startMixed } from "../../support/processes/mixed-cluster.js";
-import type { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { findProgram, requireOurBinary } from "../../support/processes/server-binary.js";
 import { etcdOf } from "../../support/tools/go-tools.js";
+import { forAllTests } from "../../support/vitest/fixtures.js";
 import { leaveOut } from "../../support/vitest/leave-out.js";
 
 describe.each(["3.5", "3.7"] as const)(
@@ -15,15 +15,17 @@ describe.each(["3.5", "3.7"] as const)(
       leaveOut(["takes over from it"], "go is not in PATH");
       return;
     }
-    let cluster: ProcessCluster;
     let old: MemberPlan;
     let joining: MemberPlan;
     let client: QuorateClient;
     const limited = { prefix: "b/" };
 
+    // An etcd member joins no cluster that works at a higher version than its own.
+    const cluster = forAllTests(
+      () => startMixed(requireOurBinary(), 1, 2, [`--cluster-version-max=${release}`]),
+      "destroy",
+    );
     beforeAll(async () => {
-      // An etcd member joins no cluster that works at a higher version than its own.
-      cluster = await startMixed(requireOurBinary(), 1, 2, [`--cluster-version-max=${release}`]);
       [old, joining] = cluster.plans as [MemberPlan, MemberPlan];
       client = cluster.clientOf(old);
       // etcd would end on this entry, and raise the time to live of the lease.
@@ -32,7 +34,6 @@ describe.each(["3.5", "3.7"] as const)(
       for (let at = 0; at < 20; at++) await client.kv.put(`a/${at % 3}`, `value ${at}`);
     });
     afterEach(() => cluster.expectAllRun());
-    afterAll(() => cluster.destroy());
 
     async function expectEqualHashes(): Promise<void> {
       const revision = Number((await client.kv.get("a/0")).header!.revision);

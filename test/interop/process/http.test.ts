@@ -12,12 +12,8 @@ async function withMember(
   binary: ServerBinary,
   use: (get: (path: string) => Promise<HttpAnswer>) => Promise<void>,
 ): Promise<void> {
-  const cluster = await ProcessCluster.start(binary, { count: 1 });
-  try {
-    await use((path) => httpGet(cluster.members[0]!.url(path)));
-  } finally {
-    await cluster.destroy();
-  }
+  await using cluster = await ProcessCluster.start(binary, { count: 1 });
+  await use((path) => httpGet(cluster.members[0]!.url(path)));
 }
 
 /**

@@ -11,21 +11,14 @@ const cases: readonly ProcessCase[] = [
   {
     title: "a lone member that has just added one refuses the next change, and does not wait for a quorum",
     run: async (binary) => {
-      const cluster = await ProcessCluster.start(binary, { count: 1 });
-      const client = connect({ endpoints: cluster.endpoints });
-      try {
-        const [first, second] = (await freePorts(2)).map((port) => [`http://127.0.0.1:${port}`]);
-        const { member, members } = await client.cluster.memberAdd(first!);
-        const lone = members.find(({ ID }) => ID !== member!.ID)!;
-        await expect(client.cluster.memberAdd(second!)).rejects.toThrow(tooFewStarted);
-        await expect(client.cluster.memberAdd(second!, { learner: true })).rejects.toThrow(
-          "unhealthy cluster",
-        );
-        await expect(client.cluster.memberRemove(lone.ID)).rejects.toThrow(tooFewStarted);
-      } finally {
-        await client.close();
-        await cluster.destroy();
-      }
+      await using cluster = await ProcessCluster.start(binary, { count: 1 });
+      await using client = connect({ endpoints: cluster.endpoints });
+      const [first, second] = (await freePorts(2)).map((port) => [`http://127.0.0.1:${port}`]);
+      const { member, members } = await client.cluster.memberAdd(first!);
+      const lone = members.find(({ ID }) => ID !== member!.ID)!;
+      await expect(client.cluster.memberAdd(second!)).rejects.toThrow(tooFewStarted);
+      await expect(client.cluster.memberAdd(second!, { learner: true })).rejects.toThrow("unhealthy cluster");
+      await expect(client.cluster.memberRemove(lone.ID)).rejects.toThrow(tooFewStarted);
     },
   },
 ];

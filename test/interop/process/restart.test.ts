@@ -50,13 +50,12 @@ function withRestarts(
   use: (restarts: Restarts, members: readonly MemberPlan[]) => Promise<void>,
 ): ProcessCase["run"] {
   return async (binary) => {
-    const plan = await planCluster(count);
+    await using plan = await planCluster(count);
     const restarts = new Restarts(binary);
     try {
       await use(restarts, plan.members);
     } finally {
       await restarts.kill();
-      await plan.directory.remove();
     }
   };
 }

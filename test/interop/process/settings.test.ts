@@ -76,13 +76,9 @@ const flags: readonly ProcessCase[] = [
     run: async (binary) => {
       const compaction = ["--auto-compaction-mode=revision", "--auto-compaction-retention=1h"];
       const extraArgs = ["--quota-backend-bytes=-1", ...compaction];
-      const cluster = await ProcessCluster.start(binary, { count: 1, extraArgs });
-      try {
-        const { body } = await cluster.members[0]!.get("/metrics");
-        expect(body).toMatch(/^etcd_server_quota_backend_bytes -1$/m);
-      } finally {
-        await cluster.destroy();
-      }
+      await using cluster = await ProcessCluster.start(binary, { count: 1, extraArgs });
+      const { body } = await cluster.members[0]!.get("/metrics");
+      expect(body).toMatch(/^etcd_server_quota_backend_bytes -1$/m);
     },
   },
   {
@@ -90,7 +86,7 @@ const flags: readonly ProcessCase[] = [
     since: [3, 6],
     run: async (binary) => {
       const zeros = ["grpc-keepalive-interval", "grpc-keepalive-timeout", "watch-progress-notify-interval"];
-      const cluster = await ProcessCluster.start(binary, {
+      await using cluster = await ProcessCluster.start(binary, {
         count: 1,
         extraArgs: [
           ...zeros.map((flag) => `--${flag}=0s`),
@@ -99,14 +95,10 @@ const flags: readonly ProcessCase[] = [
           "--log-level=INFO",
         ],
       });
-      try {
-        const client = await RawClient.connect(cluster.endpoints[0]!);
-        const put = newMessage(PutRequest, { key: Buffer.from("a") });
-        const { header } = await client.call("/etcdserverpb.KV/Put", PutRequest, PutResponse, put);
-        expect(header?.revision).toBe(2n);
-      } finally {
-        await cluster.destroy();
-      }
+      const client = await RawClient.connect(cluster.endpoints[0]!);
+      const put = newMessage(PutRequest, { key: Buffer.from("a") });
+      const { header } = await client.call("/etcdserverpb.KV/Put", PutRequest, PutResponse, put);
+      expect(header?.revision).toBe(2n);
     },
   },
 ];
@@ -117,28 +109,24 @@ const sizes: readonly ProcessCase[] = [
     since: [3, 6],
     run: async (binary) => {
       const extraArgs = ["--max-request-bytes=3000000"];
-      const cluster = await ProcessCluster.start(binary, { count: 3, extraArgs });
-      try {
-        // At least one of them is a follower, which would pass the request on.
-        for (const endpoint of cluster.endpoints.slice(0, 2)) {
-          const client = await RawClient.connect(endpoint);
-          const put = (bytes: number) =>
-            client.call(
-              "/etcdserverpb.KV/Put",
-              PutRequest,
-              PutResponse,
-              newMessage(PutRequest, { key: Buffer.from("a"), value: Buffer.alloc(bytes) }),
-            );
-          await put(2_900_000);
-          await expect(put(3_000_000)).rejects.toThrow("etcdserver: request is too large");
-          await put(2_900_000);
-        }
-        const broken = "peer became inactive (message send to peer failed)";
-        const lines = cluster.members.flatMap(({ process }) => process.stderr.lines.map(logMessage));
-        expect(lines).not.toContain(broken);
-      } finally {
-        await cluster.destroy();
+      await using cluster = await ProcessCluster.start(binary, { count: 3, extraArgs });
+      // At least one of them is a follower, which would pass the request on.
+      for (const endpoint of cluster.endpoints.slice(0, 2)) {
+        const client = await RawClient.connect(endpoint);
+        const put = (bytes: number) =>
+          client.call(
+            "/etcdserverpb.KV/Put",
+            PutRequest,
+            PutResponse,
+            newMessage(PutRequest, { key: Buffer.from("a"), value: Buffer.alloc(bytes) }),
+          );
+        await put(2_900_000);
+        await expect(put(3_000_000)).rejects.toThrow("etcdserver: request is too large");
+        await put(2_900_000);
       }
+      const broken = "peer became inactive (message send to peer failed)";
+      const lines = cluster.members.flatMap(({ process }) => process.stderr.lines.map(logMessage));
+      expect(lines).not.toContain(broken);
     },
   },
 ];

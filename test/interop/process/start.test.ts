@@ -17,12 +17,8 @@ import { describeBinaries, type ProcessCase } from "./binaries.js";
 const stopMsMax = 5_000;
 
 async function withPlan(count: number, use: (plan: ClusterPlan) => Promise<void>): Promise<void> {
-  const plan = await planCluster(count);
-  try {
-    await use(plan);
-  } finally {
-    await plan.directory.remove();
-  }
+  await using plan = await planCluster(count);
+  await use(plan);
 }
 
 async function withMember(
@@ -30,13 +26,9 @@ async function withMember(
   use: (member: RunningMember, plan: ClusterPlan) => Promise<void>,
 ): Promise<void> {
   await withPlan(1, async (plan) => {
-    const member = startMember(binary, plan.members[0]!, { members: plan.members, extraArgs: [] });
-    try {
-      await member.healthy();
-      await use(member, plan);
-    } finally {
-      await member.process.kill();
-    }
+    await using member = startMember(binary, plan.members[0]!, { members: plan.members, extraArgs: [] });
+    await member.healthy();
+    await use(member, plan);
   });
 }
 

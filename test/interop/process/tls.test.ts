@@ -35,12 +35,8 @@ async function withCluster(
   count: number,
   use: (cluster: ProcessCluster, tls: TlsFiles) => Promise<void>,
 ): Promise<void> {
-  const cluster = await ProcessCluster.start(binary, { count, tls: "mutual" });
-  try {
-    await use(cluster, cluster.tls!);
-  } finally {
-    await cluster.destroy();
-  }
+  await using cluster = await ProcessCluster.start(binary, { count, tls: "mutual" });
+  await use(cluster, cluster.tls!);
 }
 
 /** Resolves when the member logs a refused connection, with the address of the other side and with a reason like this. */
@@ -218,7 +214,7 @@ const peerCases: readonly ProcessCase[] = [
     title:
       "a member with a certificate of another authority is refused, both sides log it, and the others serve",
     run: async (binary) => {
-      const plan = await planCluster(3, { withTls: true });
+      await using plan = await planCluster(3, { withTls: true });
       const { stranger } = plan.tls!;
       const members = plan.members.map((member, at) =>
         startMember(binary, member, {
@@ -240,7 +236,6 @@ const peerCases: readonly ProcessCase[] = [
         expect(outside?.status).not.toBe(200);
       } finally {
         await Promise.all(members.map((member) => member.process.kill()));
-        await plan.directory.remove();
       }
     },
   },
@@ -251,7 +246,7 @@ async function withOwnCertificates(
   binary: ServerBinary,
   make: (root: Authority) => Certificates,
 ): Promise<void> {
-  const plan = await planCluster(2, { withTls: true });
+  await using plan = await planCluster(2, { withTls: true });
   const root = makeAuthority();
   const made = make(root);
   root.close();
@@ -272,7 +267,6 @@ async function withOwnCertificates(
     expect(await run(["put", "a", "1", ...where, ...tls])).toMatchObject({ exitCode: 0, error: "" });
   } finally {
     await Promise.all(running.map((member) => member.process.kill()));
-    await plan.directory.remove();
   }
 }
 

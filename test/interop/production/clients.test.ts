@@ -14,21 +14,20 @@ import { ClientProgram } from "../../../cluster-test/clients/client-program.js";
 import { runToEnd } from "../../support/processes/child-process.js";
 import { type ClientFiles, SetupCluster, untilReady } from "../../support/processes/setup-cluster.js";
 import { goProgram, pythonDirectory, pythonInterpreter } from "../../support/tools/interop-clients.js";
+import { forAllTests } from "../../support/vitest/fixtures.js";
 import { longTest } from "../../support/vitest/long-test.js";
 import { startAdminBrowser } from "./browser.js";
 import { startDatabase } from "./patroni.js";
 
-let cluster: SetupCluster;
 let app: ClientFiles;
 
+const cluster = forAllTests(() => SetupCluster.write(), "stop");
 beforeAll(async () => {
-  cluster = await SetupCluster.write();
   // At the second member, a browser's certificate gives rights, which no other website may get.
   appendFileSync(join(cluster.folderOf(cluster.hosts[1]!), "settings.env"), "ETCD_JSON_CERT_AUTH=true\n");
   await Promise.all(cluster.hosts.map((host) => untilReady(cluster.startMember(host))));
   app = await cluster.addJsonApp("app", "/service/");
 });
-afterAll(() => cluster?.stop());
 
 const rootPassword = (): string => readFileSync(join(cluster.directory, "root-password"), "utf8").trim();
 

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { MemberId } from "../../../src/base/brand.js";
 import { silentLogger } from "../../../src/base/logger.js";
 import { EarlyElection } from "../../../src/member/cluster/early-election.js";
-import { CoreCluster, tickMs } from "../../core/lease/core-cluster.js";
+import { electedCluster, tickMs } from "../../core/lease/core-cluster.js";
 import { fakeDriver, type Parts } from "../fakes.js";
 
 beforeEach(() => void vi.useFakeTimers({ now: 0 }));
@@ -12,8 +12,7 @@ afterEach(() => void vi.useRealTimers());
 
 /** Member 2 follows member 1, and has just heard it. `events` gets what EarlyElection asks of its core, and when. */
 function setUp(roundTripMs = 0) {
-  const cluster = new CoreCluster(3);
-  cluster.elect(cluster.members[0]!);
+  const cluster = electedCluster(3);
   const { core, id } = cluster.members[1]!;
   const events: (readonly [type: string, atMs: number])[] = [];
   const peer = { heartbeat: (_: MemberId) => {}, gone: (_: MemberId) => {} };

@@ -3,13 +3,12 @@
 import { expect, test } from "vitest";
 import { Later } from "../../../src/base/async/later.js";
 import { LeaseRouter } from "../../../src/member/leases/lease-router.js";
-import { CoreCluster, tickMs } from "../../core/lease/core-cluster.js";
+import { electedCluster, tickMs } from "../../core/lease/core-cluster.js";
 import { testLoop } from "../../support/fakes/test-loop.js";
 import { fakeDriver, type Parts } from "../fakes.js";
 
 test("as soon as a lease of 90 s is granted or renewed, 89 s are left, and 88 a second later", async () => {
-  const cluster = new CoreCluster(1);
-  cluster.elect(cluster.members[0]!);
+  const cluster = electedCluster(1);
   const { core, id } = cluster.leader;
   let sinceTickMs = 0;
   const deps = {
@@ -45,8 +44,7 @@ test("as soon as a lease of 90 s is granted or renewed, 89 s are left, and 88 a 
 });
 
 test("of many long lists of leases, one begins in each turn", async () => {
-  const cluster = new CoreCluster(1);
-  cluster.elect(cluster.members[0]!);
+  const cluster = electedCluster(1);
   for (let id = 1n; id <= 50n; id++) cluster.grant(id, 90);
   const { core, id } = cluster.leader;
   const requests = { applyAnnounced: async () => {} };

@@ -3,21 +3,15 @@
 import { describe, expect, test } from "vitest";
 import { latin1ToBytes } from "../../../src/base/bytes.js";
 import { notBegunError } from "../../../src/base/etcd/errors.js";
-import { Histogram } from "../../../src/base/etcd/metrics.js";
-import { seededRandom } from "../../../src/base/prng.js";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { RequestField } from "../../../src/core/apply/raft-request.js";
-import { RequestTimes } from "../../../src/core/apply/request-times.js";
 import { type CoreEvent, noEffects } from "../../../src/core/member/events.js";
-import { ampleRoom } from "../../../src/core/ports/disk-headroom.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
-import { LeaderWatch } from "../../../src/member/cluster/leader-watch.js";
-import { MemberRequests } from "../../../src/member/requests/requests.js";
+import type { MemberRequests } from "../../../src/member/requests/requests.js";
 import { CoreCluster, electionTimeoutMs, type TestMember } from "../../core/lease/core-cluster.js";
 import { patientClient } from "../../support/fakes/callers.js";
-import { testLoop } from "../../support/fakes/test-loop.js";
-import { testMemory } from "../../support/fakes/test-memory.js";
-import { defaultTimers, fakeDriver, type Parts } from "../fakes.js";
+import { fakeDriver } from "../fakes.js";
+import { requestsWith } from "./fake-parts.js";
 
 const putBody = PutRequest.encode(newMessage(PutRequest, { key: latin1ToBytes("k") })).finish();
 
@@ -26,26 +20,8 @@ function requestsOf(
   push = (event: CoreEvent) => member.core.step(event),
   monotonicMs = () => 0,
 ) {
-  const deps = {
-    core: member.core,
-    driver: fakeDriver(push),
-    leaders: new LeaderWatch({ electionMs: 1_000, startedMs: 0 }),
-    clock: { monotonicMs },
-    requestTimes: new RequestTimes(() => new Histogram([])),
-    quorumDiskMs: () => 0,
-    loop: testLoop(),
-    random: seededRandom(1),
-    memory: testMemory,
-    space: ampleRoom,
-  } as unknown as Parts;
-  const options = {
-    ...defaultTimers,
-    memberId: member.id,
-    admissionControl: true,
-    requestBytesMax: 10_000,
-    requestTimeoutMs: 5_000,
-  };
-  const requests = new MemberRequests(options, deps);
+  const deps = { core: member.core, driver: fakeDriver(push), clock: { monotonicMs } };
+  const requests = requestsWith({ memberId: member.id }, deps);
   member.observe = (effects) => requests.observe(effects);
   member.givenUp = (ids) => requests.givenUp(ids);
   return requests;

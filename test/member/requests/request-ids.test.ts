@@ -8,13 +8,11 @@ import { type Random, seededRandom } from "../../../src/base/prng.js";
 import { RequestTimes } from "../../../src/core/apply/request-times.js";
 import type { ApplyResult } from "../../../src/core/apply/result.js";
 import { type CoreEvent, noEffects } from "../../../src/core/member/events.js";
-import { ampleRoom } from "../../../src/core/ports/disk-headroom.js";
 import { RequestIds } from "../../../src/member/requests/request-ids.js";
-import { MemberRequests } from "../../../src/member/requests/requests.js";
+import type { MemberRequests } from "../../../src/member/requests/requests.js";
 import { patientClient } from "../../support/fakes/callers.js";
-import { testLoop } from "../../support/fakes/test-loop.js";
-import { testMemory } from "../../support/fakes/test-memory.js";
-import { defaultTimers, fakeDriver, type Parts } from "../fakes.js";
+import { fakeDriver } from "../fakes.js";
+import { requestsWith } from "./fake-parts.js";
 
 describe("ids of requests", () => {
   test("differ between members and between starts of a member, because logs may still hold earlier ones", () => {
@@ -68,30 +66,14 @@ function startMember(wallMs: number, random: Random): Started {
   const events: CoreEvent[] = [];
   const clock = { nowMs: () => wallMs, monotonicMs: () => 0 };
   const driver = fakeDriver((event) => events.push(event));
-  const options = {
-    ...defaultTimers,
-    memberId: 2n,
-    admissionControl: true,
-    requestBytesMax: 1_000,
-    requestTimeoutMs: 1_000,
-  };
+  const options = { memberId: 2n, requestBytesMax: 1_000, requestTimeoutMs: 1_000 };
   const core = {
     raft: { state: { tracker: { config: { voters: [1n] } } } },
     state: { auth: {}, membership: {} },
   };
   // A proposal goes only to the driver, so the other dependencies are never used.
-  const deps = {
-    core,
-    clock,
-    driver,
-    quorumDiskMs: () => 0,
-    loop: testLoop(),
-    random,
-    requestTimes,
-    memory: testMemory,
-    space: ampleRoom,
-  } as unknown as Parts;
-  return { requests: new MemberRequests(options, deps), events };
+  const deps = { core, clock, driver, random, requestTimes };
+  return { requests: requestsWith(options, deps), events };
 }
 
 /** The kind of the request does not matter, because it is never applied. */

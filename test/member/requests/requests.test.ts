@@ -4,25 +4,18 @@ import { expect, test } from "vitest";
 import type { MemberId } from "../../../src/base/brand.js";
 import { emptyBytes, latin1ToBytes } from "../../../src/base/bytes.js";
 import { isStoreError } from "../../../src/base/etcd/errors.js";
-import { Histogram } from "../../../src/base/etcd/metrics.js";
-import { seededRandom } from "../../../src/base/prng.js";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { isOwnField } from "../../../src/core/apply/own-requests.js";
 import { decodeRaftRequest, RequestField } from "../../../src/core/apply/raft-request.js";
-import { RequestTimes } from "../../../src/core/apply/request-times.js";
 import type { Caller } from "../../../src/core/auth/caller.js";
 import type { CoreEvent } from "../../../src/core/member/events.js";
 import type { MemberRecord } from "../../../src/core/membership/member-record.js";
-import { ampleRoom } from "../../../src/core/ports/disk-headroom.js";
 import { thisMember } from "../../../src/core/ports/peer-transport.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
-import { LeaderWatch } from "../../../src/member/cluster/leader-watch.js";
-import { MemberRequests } from "../../../src/member/requests/requests.js";
 import { CoreCluster } from "../../core/lease/core-cluster.js";
 import { patientClient } from "../../support/fakes/callers.js";
-import { testLoop } from "../../support/fakes/test-loop.js";
-import { testMemory } from "../../support/fakes/test-memory.js";
-import { defaultTimers, fakeDriver, type Parts } from "../fakes.js";
+import { fakeDriver } from "../fakes.js";
+import { requestsWith } from "./fake-parts.js";
 
 function setUp() {
   const cluster = new CoreCluster(3);
@@ -38,23 +31,9 @@ function setUp() {
       events.push(event.type);
       member.core.step(event);
     }),
-    leaders: new LeaderWatch({ electionMs: 1_000, startedMs: 0 }),
     clock: { monotonicMs: () => clock.nowMs },
-    requestTimes: new RequestTimes(() => new Histogram([])),
-    quorumDiskMs: () => 0,
-    loop: testLoop(),
-    random: seededRandom(1),
-    memory: testMemory,
-    space: ampleRoom,
-  } as unknown as Parts;
-  const options = {
-    ...defaultTimers,
-    memberId: member.id,
-    admissionControl: true,
-    requestBytesMax: 10_000,
-    requestTimeoutMs: 5_000,
   };
-  return { cluster, member, clock, events, requests: new MemberRequests(options, deps) };
+  return { cluster, member, clock, events, requests: requestsWith({ memberId: member.id }, deps) };
 }
 
 function put(key: string): Uint8Array {

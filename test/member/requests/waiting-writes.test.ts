@@ -3,11 +3,9 @@
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { latin1ToBytes } from "../../../src/base/bytes.js";
 import { errorWithReason, storeError } from "../../../src/base/etcd/errors.js";
-import { Histogram } from "../../../src/base/etcd/metrics.js";
 import { seededRandom } from "../../../src/base/prng.js";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { RequestField } from "../../../src/core/apply/raft-request.js";
-import { RequestTimes } from "../../../src/core/apply/request-times.js";
 import { ampleRoom } from "../../../src/core/ports/disk-headroom.js";
 import {
   DeleteRangeRequest,
@@ -15,14 +13,11 @@ import {
   PutRequest,
   TxnRequest,
 } from "../../../src/gen/etcdserver.js";
-import { LeaderWatch } from "../../../src/member/cluster/leader-watch.js";
-import { MemberRequests } from "../../../src/member/requests/requests.js";
-import { CoreCluster, type TestMember } from "../../core/lease/core-cluster.js";
+import { electedCluster, type TestMember } from "../../core/lease/core-cluster.js";
 import { patientClient } from "../../support/fakes/callers.js";
-import { testLoop } from "../../support/fakes/test-loop.js";
-import { testMemory } from "../../support/fakes/test-memory.js";
 import { changeLimits, restoreLimits } from "../../support/vitest/changed-limits.js";
-import { defaultTimers, fakeDriver, type Parts } from "../fakes.js";
+import { defaultTimers, fakeDriver } from "../fakes.js";
+import { requestsWith } from "./fake-parts.js";
 
 beforeAll(() => changeLimits({ proposedBytesMax: 2_500, uncommittedBytesMax: 4_500 }));
 afterAll(restoreLimits);
@@ -38,24 +33,12 @@ function writerAt(member: TestMember, space = ampleRoom) {
   member.observe = driver.report;
   const deps = {
     core: member.core,
-    memory: testMemory,
     space,
     driver,
-    leaders: new LeaderWatch({ electionMs: 1_000, startedMs: 0 }),
     clock: { monotonicMs: () => time.nowMs },
-    requestTimes: new RequestTimes(() => new Histogram([])),
-    quorumDiskMs: () => 0,
-    loop: testLoop(),
     random: seededRandom(member.id),
-  } as unknown as Parts;
-  const options = {
-    ...defaultTimers,
-    memberId: member.id,
-    admissionControl: true,
-    requestBytesMax: 10_000,
-    requestTimeoutMs: 5_000,
   };
-  const requests = new MemberRequests(options, deps);
+  const requests = requestsWith({ memberId: member.id }, deps);
   const outcomes: unknown[] = [];
   const write = (body = put(), cancelled = false, untilMs = Number.POSITIVE_INFINITY): void =>
     requests
@@ -68,14 +51,8 @@ function writerAt(member: TestMember, space = ampleRoom) {
   return { driver, requests, outcomes, write, time };
 }
 
-function elected(): CoreCluster {
-  const cluster = new CoreCluster(3);
-  cluster.elect(cluster.members[0]!);
-  return cluster;
-}
-
 test("a burst at all members waits for room in the leader's log, and so does a write above every share", () => {
-  const cluster = elected();
+  const cluster = electedCluster(3);
   const writers = cluster.members.map((member) => writerAt(member));
   for (const { write } of writers)
     for (let count = 0; count < 10; count++) write(put(count === 5 ? 9_000 : 1_000));
@@ -84,7 +61,7 @@ test("a burst at all members waits for room in the leader's log, and so does a w
 });
 
 test("without a quorum, cancelled writes stay neither in the log nor in the queue", () => {
-  const cluster = elected();
+  const cluster = electedCluster(3);
   const { leader } = cluster;
   const { write, requests } = writerAt(leader);
   const before = leader.core.raft.state.log.lastIndex();
@@ -98,7 +75,7 @@ test("without a quorum, cancelled writes stay neither in the log nor in the queu
 });
 
 test("writes that are only slow keep their room, however old they are", () => {
-  const cluster = elected();
+  const cluster = electedCluster(3);
   const { write, driver, time } = writerAt(cluster.leader);
   const { log } = cluster.leader.core.raft.state;
   cluster.leader.cutOff = true;
@@ -113,7 +90,7 @@ test("writes that are only slow keep their room, however old they are", () => {
 });
 
 test("writes that were lost on their way to the leader hold up others for an election timeout only", () => {
-  const cluster = elected();
+  const cluster = electedCluster(3);
   const follower = cluster.followers[0]!;
   const { write, driver, outcomes } = writerAt(follower);
   for (let count = 0; count < 3; count++) write();
@@ -128,7 +105,7 @@ test("writes that were lost on their way to the leader hold up others for an ele
 
 describe("writes with a long deadline", () => {
   function patient(count: number) {
-    const cluster = elected();
+    const cluster = electedCluster(3);
     const follower = cluster.followers[0]!;
     const writer = writerAt(follower);
     for (let at = 0; at < count; at++) writer.write(put(2_000), false, 90_000);
@@ -159,7 +136,7 @@ describe("writes with a long deadline", () => {
 });
 
 test("a write whose caller has timed out holds its room until it is applied", () => {
-  const cluster = elected();
+  const cluster = electedCluster(3);
   const { requests, write, driver, outcomes } = writerAt(cluster.leader);
   const { log } = cluster.leader.core.raft.state;
   cluster.leader.cutOff = true;
@@ -177,7 +154,7 @@ test("a write whose caller has timed out holds its room until it is applied", ()
 });
 
 test("a write whose caller has timed out gives up its room when it was lost with its leader", () => {
-  const follower = elected().followers[0]!;
+  const follower = electedCluster(3).followers[0]!;
   const { requests, write, driver } = writerAt(follower);
   requests.propose(RequestField.Put, put(2_000), { ...patientClient, untilMs: 50 });
   // Its messages reach nobody.
@@ -193,7 +170,7 @@ test("a write whose caller has timed out gives up its room when it was lost with
 });
 
 test("a tick that a write causes at a resting follower does not run within the queue", () => {
-  const { driver, write } = writerAt(elected().followers[0]!);
+  const { driver, write } = writerAt(electedCluster(3).followers[0]!);
   driver.push = () => expect.unreachable("push can run a tick");
   const awake = vi.spyOn(driver, "stayAwake");
   write();
@@ -201,7 +178,7 @@ test("a tick that a write causes at a resting follower does not run within the q
 });
 
 test("writes that were lost with a leader are proposed again before later ones", () => {
-  const follower = elected().followers[0]!;
+  const follower = electedCluster(3).followers[0]!;
   const { driver, write, requests } = writerAt(follower);
   write(put(100));
   follower.turn();
@@ -217,7 +194,7 @@ test("writes that were lost with a leader are proposed again before later ones",
 
 describe("puts that wait for disk space", () => {
   function held() {
-    const cluster = elected();
+    const cluster = electedCluster(3);
     const space = { ...ampleRoom, admit: () => false };
     const follower = cluster.followers[0]!;
     const writer = writerAt(follower, space);

@@ -13,7 +13,7 @@ import { noBackups } from "../../../src/member/ports.js";
 import { LogCompactor } from "../../../src/member/store/log-compactor.js";
 import { StoreKeeper, type StoreKeeperDeps } from "../../../src/member/store/store-keeper.js";
 import { LocalUpkeep } from "../../../src/member/upkeep/local-upkeep.js";
-import { CoreCluster } from "../../core/lease/core-cluster.js";
+import { electedCluster } from "../../core/lease/core-cluster.js";
 import { testMemory } from "../../support/fakes/test-memory.js";
 import { type FakeDriver, fakeDriver, type Parts } from "../fakes.js";
 
@@ -27,8 +27,7 @@ function keeperOf(
   readonly driver: FakeDriver;
   readonly failures: unknown[];
 } {
-  const cluster = new CoreCluster(1);
-  cluster.elect(cluster.members[0]!);
+  const cluster = electedCluster(1);
   const failures: unknown[] = [];
   const driver = fakeDriver();
   const deps: Partial<StoreKeeperDeps> = {

@@ -4,6 +4,7 @@ import { httpGet } from "../../support/clients/http-get.js";
 import { inParallel, RawClient, until } from "../../support/clients/raw-client.js";
 import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { ourBinary } from "../../support/processes/server-binary.js";
+import { forAllTests } from "../../support/vitest/fixtures.js";
 
 const binary = ourBinary();
 const missing = "missing" in binary ? binary.missing : undefined;
@@ -18,17 +19,8 @@ function start(count: number): Promise<ProcessCluster> {
 }
 
 describe.skipIf(missing !== undefined)(title("one member"), () => {
-  let cluster: ProcessCluster;
-  let client: RawClient;
-
-  beforeAll(async () => {
-    cluster = await start(1);
-    client = await RawClient.connect(cluster.endpoints[0]!);
-  });
-  afterAll(async () => {
-    client?.close();
-    await cluster?.destroy();
-  });
+  const cluster = forAllTests(() => start(1), "destroy");
+  const client = forAllTests(() => RawClient.connect(cluster.endpoints[0]!), "close");
 
   test("a short time to live is raised to the minimum, and the server chooses a positive id", async () => {
     const granted = await client.grant(0n, 1);
@@ -144,16 +136,14 @@ describe.skipIf(missing !== undefined)(title("one member"), () => {
 });
 
 describe.skipIf(missing !== undefined)(title("three members"), () => {
-  let cluster: ProcessCluster;
   let clients: RawClient[];
 
+  const cluster = forAllTests(() => start(3), "destroy");
   beforeAll(async () => {
-    cluster = await start(3);
     clients = await Promise.all(cluster.endpoints.map((endpoint) => RawClient.connect(endpoint)));
   });
-  afterAll(async () => {
+  afterAll(() => {
     for (const client of clients ?? []) client.close();
-    await cluster?.destroy();
   });
 
   async function leaderAt(among: readonly RawClient[]): Promise<number> {

@@ -1,30 +1,28 @@
 /** Simple tokens of open streams. If this fails, a client that has only watched for a while cannot watch anything else, or loses its watch. */
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { startCluster, type TestCluster, type TestMember } from "../../../src/embedded/testing.js";
+import { enableRoot } from "../../support/clients/enable-auth.js";
 import { postJson } from "../../support/clients/http-post.js";
 import { RawClient, type WatchSession } from "../../support/clients/watch-session.js";
+import { forAllTests } from "../../support/vitest/fixtures.js";
 
 const ttlSeconds = 3;
 const [valid, invalid] = ["valid", "etcdserver: invalid auth token"];
 const root = { auth: { user: "root", password: "pw" } };
 
-let cluster: TestCluster;
 let first: TestMember;
 
 async function startWithRoot(authTokenTtl: number): Promise<TestCluster> {
   const started = await startCluster({ clock: "virtual", flags: { authTokenTtl, bcryptCost: 4 } });
   const { auth } = started.client();
-  await auth.userAdd("root", { password: "pw" });
-  await auth.userGrantRole("root", "root");
-  await auth.enable();
+  await enableRoot(auth, "pw");
   return started;
 }
 
-beforeAll(async () => {
-  cluster = await startWithRoot(ttlSeconds);
+const cluster = forAllTests(() => startWithRoot(ttlSeconds), "stop");
+beforeAll(() => {
   first = cluster.members[0]!;
 });
-afterAll(() => cluster?.stop());
 
 async function logIn(name = "root", { endpoint } = first): Promise<string> {
   const { body } = await postJson(`${endpoint}/v3/auth/authenticate`, { name, password: "pw" });

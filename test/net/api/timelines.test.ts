@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { startServer, type TestServer } from "../../../src/embedded/testing.js";
 import { run } from "../../support/fakes/fake-host.js";
-import { makeTempDir } from "../../support/temp-dir.js";
+import { tempPathForTest } from "../../support/vitest/fixtures.js";
 
 async function server(dataDir: string, forceNewCluster = false): Promise<TestServer> {
   const started = await startServer({ dataDir, forceNewCluster });
@@ -20,9 +20,8 @@ async function check({ endpoint }: TestServer, position: object = {}): Promise<R
 }
 
 test("a restart keeps the timeline, and each restore of one file starts another", async () => {
-  const directory = await makeTempDir("timelines");
-  onTestFinished(() => directory.remove());
-  const [file, dataDir] = [join(directory.path, "backup.db"), join(directory.path, "original")];
+  const directory = await tempPathForTest("timelines");
+  const [file, dataDir] = [join(directory, "backup.db"), join(directory, "original")];
   const original = await server(dataDir);
   expect((await check(original)).timeline).toBeUndefined();
   await original.client().kv.put("a", "saved");
@@ -39,7 +38,7 @@ test("a restart keeps the timeline, and each restore of one file starts another"
 
   const ids = new Set([timeline]);
   for (const [at, flags] of [[], [], ["--bump-revision=100", "--mark-compacted"]].entries()) {
-    const copy = join(directory.path, `copy-${at}`);
+    const copy = join(directory, `copy-${at}`);
     const restore = await run(["snapshot", "restore", file, "--data-dir", copy, ...flags], {
       program: "etcdutl",
     });
@@ -55,13 +54,12 @@ test("a restart keeps the timeline, and each restore of one file starts another"
 });
 
 test("--force-new-cluster starts a timeline, because the lost members may have had more writes", async () => {
-  const directory = await makeTempDir("timelines");
-  onTestFinished(() => directory.remove());
-  const before = await server(directory.path);
+  const directory = await tempPathForTest("timelines");
+  const before = await server(directory);
   await before.client().kv.put("a", "1");
   const { timeline } = await check(before);
   await before.stop();
-  const survivor = await server(directory.path, true);
+  const survivor = await server(directory, true);
   expect((await survivor.client().kv.put("a", "2")).header!.revision).toBe(3n);
   expect(await check(survivor, { timeline, revision: 2 })).toMatchObject({ verdict: "INCLUDED" });
   expect(await check(survivor, { timeline, revision: 3 })).toMatchObject({ verdict: "DIVERGED" });

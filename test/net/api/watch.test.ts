@@ -2,11 +2,12 @@
  * The Watch service over gRPC, on one member, on three members and on etcd. Client libraries rely on this behaviour.
  * The first member gets the writes, and the last one the watches.
  */
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, expect, test } from "vitest";
 import type { WatchResponse } from "../../../src/gen/etcdserver.js";
 import { describeTargets, hasChosenTargets, type TargetCluster } from "../../interop/targets.js";
 import { eventTexts, facts, RawClient, type WatchSession } from "../../support/clients/watch-session.js";
 import { isAtLeast } from "../../support/processes/server-binary.js";
+import { forAllTests } from "../../support/vitest/fixtures.js";
 
 const noPut = 0;
 const noDelete = 1;
@@ -455,15 +456,10 @@ const cases: Readonly<Record<string, Case>> = {
 };
 
 describeTargets(Object.keys(cases), (cluster: TargetCluster) => {
-  let writer: RawClient;
-  let watcher: RawClient;
-  beforeAll(() => {
-    writer = new RawClient(cluster.endpoints[0]!, cluster.cluster.tls);
-    watcher = new RawClient(cluster.endpoints.at(-1)!, cluster.cluster.tls);
-  });
+  const writer = forAllTests(() => new RawClient(cluster.endpoints[0]!, cluster.cluster.tls));
+  const watcher = forAllTests(() => new RawClient(cluster.endpoints.at(-1)!, cluster.cluster.tls), "close");
   afterAll(() => {
     writer.close();
-    watcher.close();
   });
   for (const [title, run] of Object.entries(cases)) {
     test(title, () =>

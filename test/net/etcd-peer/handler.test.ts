@@ -1,10 +1,4 @@
-/**
- * What etcd members hear on the peer port. They decide by the status: after 410 to a stream, or 403 to a message, the whole process of
- * the caller ends.
- */
-import { once } from "node:events";
 import { createServer, type Server } from "node:http";
-import type { AddressInfo } from "node:net";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { storeError } from "../../../src/base/etcd/errors.js";
 import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
@@ -21,6 +15,7 @@ import { PeerMetrics } from "../../../src/net/peer/peer-metrics.js";
 import { RefusalLog } from "../../../src/net/peer/refusal-log.js";
 import { openRequest } from "../../support/clients/open-request.js";
 import { testMemory } from "../../support/fakes/test-memory.js";
+import { listenOnLoopback } from "../../support/network/ports.js";
 
 const own = 1n;
 const [known, removed, stranger] = [2n, 3n, 4n];
@@ -97,9 +92,9 @@ beforeEach(async () => {
       throw storeError("LearnerNotReady");
     },
   } as unknown as EtcdPeerDeps;
-  server = createServer(etcdPeerHandler(deps)).listen(0, "127.0.0.1");
-  await once(server, "listening");
-  url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  server = createServer(etcdPeerHandler(deps));
+  const port = await listenOnLoopback(server);
+  url = `http://127.0.0.1:${port}`;
 });
 afterEach(() => server.close());
 

@@ -1,10 +1,8 @@
-/** If this fails, an operator who skips a release in a rolling upgrade is not told, or one who does not is alarmed. */
-import { once } from "node:events";
 import { createServer, request } from "node:http";
-import type { AddressInfo } from "node:net";
 import { expect, test, vi } from "vitest";
 import { silentLogger } from "../../../src/base/logger.js";
 import { checkPeerRelease } from "../../../src/net/etcd-peer/peer-release.js";
+import { listenOnLoopback } from "../../support/network/ports.js";
 
 test.each([
   { named: undefined, page: '{"quorate":"0.6.1"}', errors: 1 },
@@ -14,10 +12,10 @@ test.each([
 ])(
   "a peer that names $named and has $page at /version causes $errors errors",
   async ({ named, page, errors }) => {
-    await using server = createServer((_request, response) => response.end(page)).listen(0, "127.0.0.1");
-    await once(server, "listening");
+    await using server = createServer((_request, response) => response.end(page));
+    const port = await listenOnLoopback(server);
     const error = vi.fn();
-    await checkPeerRelease(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, named, {
+    await checkPeerRelease(`http://127.0.0.1:${port}`, named, {
       open: (url, head) => request(url, { ...head, agent: false }),
       logger: { ...silentLogger, error },
     });

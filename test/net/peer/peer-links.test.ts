@@ -1,6 +1,6 @@
 /** Links between members over real sockets on loopback, in each protocol that members speak. */
 
-import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { connect, createServer, type Socket } from "node:net";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { nextTurn } from "../../../src/base/async/next-turn.js";
 import { freezeMs } from "../../../src/base/async/shared-interval.js";
@@ -24,6 +24,7 @@ import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { openEtcdSnapshot } from "../../../src/storage/etcd/send-etcd-snapshot.js";
 import { openRequest } from "../../support/clients/open-request.js";
 import { testMemory } from "../../support/fakes/test-memory.js";
+import { listenOnLoopback } from "../../support/network/ports.js";
 import { patienceMs } from "../../support/patience.js";
 import {
   asEtcd,
@@ -109,10 +110,10 @@ async function unreliableWay(
       from.on("data", (chunk) => hasFailed || to.write(chunk));
       from.on("close", () => hasFailed || to.destroy());
     }
-  }).listen(0, "127.0.0.1");
-  await new Promise((resolve) => server.once("listening", resolve));
+  });
+  const port = await listenOnLoopback(server);
   return {
-    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    url: `http://127.0.0.1:${port}`,
     fail: () => {
       hasFailed = true;
     },

@@ -2,13 +2,11 @@
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { connect as connectTls } from "node:tls";
-import { beforeEach, expect, test } from "vitest";
+import { expect, test } from "vitest";
+import { forEachTest } from "../../support/vitest/fixtures.js";
 import { chartOf, Release } from "./rig/release.js";
 
-let release: Release;
-beforeEach(async () => {
-  release = await Release.prepare();
-});
+const release = forEachTest(() => Release.prepare());
 
 test("new certificates need no restart, and a new memory limit rolls out", async () => {
   const writer = await release.installAndWrite();

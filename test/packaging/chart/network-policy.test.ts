@@ -1,11 +1,9 @@
-/** If this fails, each pod can pose as a member, or an upgrade of the chart opens or closes a port for somebody. */
-import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished } from "vitest";
-import { makeTempDir } from "../../support/temp-dir.js";
+import { listenOnLoopback } from "../../support/network/ports.js";
+import { tempPathForTest } from "../../support/vitest/fixtures.js";
 import { helmTest, objectsOf } from "./render.js";
 
 interface Rule {
@@ -97,18 +95,15 @@ async function namespaceWith(items: readonly object[]): Promise<readonly string[
     response.writeHead(answer === undefined ? 404 : 200, { "content-type": "application/json" });
     response.end(JSON.stringify(answer));
   });
-  await once(server.listen(0, "127.0.0.1"), "listening");
+  const port = await listenOnLoopback(server);
   onTestFinished(() => void server.close());
-  const directory = await makeTempDir("kubeconfig");
-  onTestFinished(() => directory.remove());
+  const directory = await tempPathForTest("kubeconfig");
   const config = {
-    clusters: [
-      { name: "test", cluster: { server: `http://127.0.0.1:${(server.address() as AddressInfo).port}` } },
-    ],
+    clusters: [{ name: "test", cluster: { server: `http://127.0.0.1:${port}` } }],
     contexts: [{ name: "test", context: { cluster: "test" } }],
     "current-context": "test",
   };
-  const file = join(directory.path, "config");
+  const file = join(directory, "config");
   writeFileSync(file, JSON.stringify(config), { mode: 0o600 });
   return [`--kubeconfig=${file}`, "--dry-run=server", "--disable-openapi-validation"];
 }

@@ -1,15 +1,13 @@
 /** Types the commands of the manual. If one of these fails, they do not work as printed. */
 import { chmodSync, chownSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { beforeEach, expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { etcdBinary, repositoryRoot } from "../../support/processes/server-binary.js";
+import { forEachTest } from "../../support/vitest/fixtures.js";
 import { asRoot, imageOf, plain, Release } from "./rig/release.js";
 
-let release: Release;
-beforeEach(async () => {
-  release = await Release.prepare();
-});
+const release = forEachTest(() => Release.prepare());
 
 test("the check before an upgrade fails while the first pod is not ready, which a rollout would ignore", async () => {
   const { namespace } = release;

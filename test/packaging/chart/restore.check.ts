@@ -1,16 +1,14 @@
 /** If one of these fails, the manual's command does not bring a cluster back from its backups. */
-import { beforeEach, expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { makeAgeKey } from "../../support/certificates/age-keys.js";
 import { s3Keys, startMinio } from "../../support/network/s3-servers.js";
+import { forEachTest } from "../../support/vitest/fixtures.js";
 import { hostAddress } from "./rig/namespace.js";
 import { Release, wipe } from "./rig/release.js";
 import { isShort, secondsSince } from "./rig/times.js";
 import type { Writer } from "./rig/writer.js";
 
-let release: Release;
-beforeEach(async () => {
-  release = await Release.prepare();
-});
+const release = forEachTest(() => Release.prepare());
 
 async function archivedRevision(location: string): Promise<number> {
   const list = await release.exec(0, "quorate", "backup", "list", location, "-w", "json");

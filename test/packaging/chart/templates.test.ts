@@ -1,12 +1,12 @@
 /** What the chart renders. life-cycle.check.ts runs it. */
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished } from "vitest";
+import { expect } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
 import { run } from "../../support/made-once.js";
 import { repositoryRoot } from "../../support/processes/server-binary.js";
-import { makeTempDir } from "../../support/temp-dir.js";
 import { condaTool } from "../../support/tools/conda.js";
+import { tempPathForTest } from "../../support/vitest/fixtures.js";
 import { helmTest, objectsOf, render } from "./render.js";
 
 const everything = "--values=test/packaging/chart/all-values.yaml";
@@ -88,17 +88,14 @@ helmTest("the alerts are those of the examples, for this release alone", async (
 
 /** The StatefulSets of the release "shop" of a parent chart with these values. Each key but `global` is an alias of this chart. */
 async function asSubcharts(values: object, ...flags: readonly string[]) {
-  const parent = await makeTempDir("parent-chart");
-  onTestFinished(() => parent.remove());
+  const parent = await tempPathForTest("parent-chart");
   const aliases = Object.keys(values).filter((key) => key !== "global");
   const dependencies = aliases.map((alias) => ({ name: "quorate", version: "*", alias }));
   const chart = { apiVersion: "v2", name: "parent", version: "1.0.0", dependencies };
-  writeFileSync(join(parent.path, "Chart.yaml"), JSON.stringify(chart));
-  writeFileSync(join(parent.path, "values.yaml"), JSON.stringify(values));
-  cpSync(join(repositoryRoot, "packaging/chart"), join(parent.path, "charts/quorate"), { recursive: true });
-  return parseAllDocuments(
-    await run(await condaTool("helm"), ["template", "shop", ".", ...flags], parent.path),
-  )
+  writeFileSync(join(parent, "Chart.yaml"), JSON.stringify(chart));
+  writeFileSync(join(parent, "values.yaml"), JSON.stringify(values));
+  cpSync(join(repositoryRoot, "packaging/chart"), join(parent, "charts/quorate"), { recursive: true });
+  return parseAllDocuments(await run(await condaTool("helm"), ["template", "shop", ".", ...flags], parent))
     .map((document) => document.toJS())
     .filter(({ kind }) => kind === "StatefulSet");
 }

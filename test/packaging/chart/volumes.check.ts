@@ -2,14 +2,12 @@
 import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { beforeEach, expect, test } from "vitest";
+import { expect, test } from "vitest";
+import { forEachTest } from "../../support/vitest/fixtures.js";
 import { asRoot, Release, wipe } from "./rig/release.js";
 import { isShort, secondsSince } from "./rig/times.js";
 
-let release: Release;
-beforeEach(async () => {
-  release = await Release.prepare();
-});
+const release = forEachTest(() => Release.prepare());
 
 test("all pods are killed", async () => {
   const writer = await release.installAndWrite();

@@ -1,23 +1,15 @@
 /** The TypeScript examples of the manual, as a reader copies them. Only addresses and directories are replaced. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, beforeEach, expect, test, vi } from "vitest";
+import { beforeEach, expect, test, vi } from "vitest";
 import type { QuorateClient } from "../../../src/client/index.js";
-import { startCluster, startServer, type TestServer } from "../../../src/embedded/testing.js";
+import { startCluster, startServer } from "../../../src/embedded/testing.js";
 import { repositoryRoot } from "../../support/processes/server-binary.js";
-import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
+import { forAllTests, tempDirForAllTests } from "../../support/vitest/fixtures.js";
 
-let directory: TempDir;
-let server: TestServer;
-beforeAll(async () => {
-  directory = await makeTempDir("manual");
-  server = await startServer();
-});
+const directory = tempDirForAllTests("manual");
+const server = forAllTests(startServer, "stop");
 beforeEach(() => server.reset());
-afterAll(async () => {
-  await server.stop();
-  await directory.remove();
-});
 
 type Names = Readonly<Record<string, unknown>>;
 type Replacement = readonly [from: string | RegExp, to: string];

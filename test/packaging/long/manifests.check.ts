@@ -1,7 +1,7 @@
 /** The manifests in `examples/`: the API of Kubernetes accepts them, and members start with what they say. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
+import { afterEach, expect, test } from "vitest";
 import { parse } from "yaml";
 import { writeTlsFiles } from "../../support/certificates/certificates.js";
 import { httpGet } from "../../support/clients/http-get.js";
@@ -9,22 +9,16 @@ import { run } from "../../support/made-once.js";
 import { freePorts } from "../../support/network/ports.js";
 import { TestProcess } from "../../support/processes/child-process.js";
 import { repositoryRoot, requireOurBinary } from "../../support/processes/server-binary.js";
-import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
 import { pythonWith } from "../../support/tools/interop-clients.js";
+import { tempDirForAllTests } from "../../support/vitest/fixtures.js";
 
 const examples = join(repositoryRoot, "examples");
 const manifest = join(examples, "kubernetes/quorate.yaml");
 const kubernetesVersions = ["1.30", "1.37"];
 
-let directory: TempDir;
 const running: TestProcess[] = [];
-beforeAll(async () => {
-  directory = await makeTempDir("manifests");
-});
-afterEach(async () => {
-  await Promise.all(running.splice(0).map((member) => member.kill()));
-});
-afterAll(() => directory.remove());
+const directory = tempDirForAllTests("manifests");
+afterEach(() => Promise.all(running.splice(0).map((member) => member.kill())));
 
 async function validate(file: string): Promise<void> {
   const python = await pythonWith(import.meta.dirname, "manifests");

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { copyFileSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { beforeAll, expect, test } from "vitest";
 // @ts-expect-error: a program of the build, without types.
 import { packagedNode } from "../../../packaging/node.mjs";
 import { quorateVersion as version } from "../../../src/base/etcd/version.js";
@@ -10,8 +10,8 @@ import { quorateVersion as version } from "../../../src/base/etcd/version.js";
 import { emulator, installPackages } from "../../runner/programs.mjs";
 import { runToEnd } from "../../support/processes/child-process.js";
 import { repositoryRoot } from "../../support/processes/server-binary.js";
-import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
 import { pythonWith } from "../../support/tools/interop-clients.js";
+import { tempDirForAllTests } from "../../support/vitest/fixtures.js";
 import { unpackImage } from "../container.js";
 import { nativeModules, resourcesOf } from "../member-log.js";
 import { packPackage, succeed } from "../project.js";
@@ -29,7 +29,6 @@ const arm64 = filesFor("arm64");
 const npmPackage = `quorate-${version}.tgz`;
 const sbomName = `quorate-${version}.cdx.json`;
 
-let directory: TempDir;
 let release: string;
 
 function newFolder(name: string): string {
@@ -50,12 +49,11 @@ async function build(name: string, umask: string, env: Readonly<Record<string, s
   return join(cwd, "dist/release");
 }
 
+const directory = tempDirForAllTests("release");
 beforeAll(async () => {
-  directory = await makeTempDir("release");
   expect(installPackages([emulator]), `apt-get install ${emulator.packages}`).toBe(true);
   release = await build("first", "022", { TZ: "UTC", LC_ALL: "C" });
 });
-afterAll(() => directory.remove());
 
 test("SHA256SUMS covers each file, for both architectures", async () => {
   const programs = [filesFor("amd64"), arm64].flatMap((files) => Object.values(files));

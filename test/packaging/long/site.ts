@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished } from "vitest";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
 import { condaTool } from "../../support/tools/conda.js";
+import { tempDirForAllTests } from "../../support/vitest/fixtures.js";
 import { allPackages, run, succeed } from "../project.js";
 import { bridgeAddress, type Host, makeHostTemplate, Network } from "./hosts.js";
 
@@ -19,9 +20,8 @@ export interface Parts {
 /** Makes the parts before the tests of a file. `morePackages` are Debian's, for the hosts. */
 export function useParts(...morePackages: readonly string[]): Readonly<Parts> {
   const parts: Parts = { directory: "", template: "", packages: "" };
-  let directory: TempDir;
+  const directory = tempDirForAllTests("hosts");
   beforeAll(async () => {
-    directory = await makeTempDir("hosts");
     parts.directory = join(directory.path, "memory");
     parts.template = join(parts.directory, "template");
     // On one disk, a package that one host installs would delay the syncs of the members on all others.
@@ -31,10 +31,7 @@ export function useParts(...morePackages: readonly string[]): Readonly<Parts> {
       makeHostTemplate(parts.template, morePackages),
     ]);
   });
-  afterAll(async () => {
-    await run("/", "umount", "--lazy", parts.directory);
-    await directory.remove();
-  });
+  afterAll(() => run("/", "umount", "--lazy", parts.directory));
   return parts;
 }
 

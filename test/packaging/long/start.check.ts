@@ -30,19 +30,15 @@ async function startOnce(
 test("an empty member from the archive starts within a second of CPU time", async () => {
   const etcd = await pinnedEtcdBinary();
   if ("missing" in etcd) throw new Error(etcd.missing);
-  const directory = await makeTempDir("start");
-  try {
-    const quorate = await packageServer(repositoryRoot, join(directory.path, "packages"));
-    const costs = { quorate: [], etcd: [] } as Record<string, { cpuMs: number; megabytes: number }[]>;
-    for (let at = 0; at < starts; at++)
-      for (const [name, binary] of Object.entries({ quorate, etcd }))
-        costs[name]!.push(await startOnce(binary));
-    const middle = (name: string, value: "cpuMs" | "megabytes"): number =>
-      Math.round(median(costs[name]!.map((cost) => cost[value])));
-    for (const name of Object.keys(costs))
-      console.log(`${name}: ${middle(name, "cpuMs")} ms of CPU time, ${middle(name, "megabytes")} MB`);
-    expect(middle("quorate", "cpuMs")).toBeLessThan(1_000);
-  } finally {
-    await directory.remove();
-  }
+  await using directory = await makeTempDir("start");
+  const quorate = await packageServer(repositoryRoot, join(directory.path, "packages"));
+  const costs = { quorate: [], etcd: [] } as Record<string, { cpuMs: number; megabytes: number }[]>;
+  for (let at = 0; at < starts; at++)
+    for (const [name, binary] of Object.entries({ quorate, etcd }))
+      costs[name]!.push(await startOnce(binary));
+  const middle = (name: string, value: "cpuMs" | "megabytes"): number =>
+    Math.round(median(costs[name]!.map((cost) => cost[value])));
+  for (const name of Object.keys(costs))
+    console.log(`${name}: ${middle(name, "cpuMs")} ms of CPU time, ${middle(name, "megabytes")} MB`);
+  expect(middle("quorate", "cpuMs")).toBeLessThan(1_000);
 });

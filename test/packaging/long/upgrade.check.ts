@@ -1,18 +1,14 @@
 /** A cluster rolls from the archive of an earlier release to the one of this checkout. */
 
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { runUpgrade } from "../../../cluster-test/scenarios/members/upgrade.js";
 import { findCommit, packageRelease, packageServer } from "../../support/processes/old-release.js";
 import { repositoryRoot } from "../../support/processes/server-binary.js";
 import { upgradableReleases } from "../../support/releases.js";
-import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
+import { tempDirForEachTest } from "../../support/vitest/fixtures.js";
 
-let directory: TempDir;
-beforeEach(async () => {
-  directory = await makeTempDir("releases");
-});
-afterEach(() => directory.remove());
+const directory = tempDirForEachTest("releases");
 
 test.each(upgradableReleases)(
   "operators replace the archive of $version member by member, and lose nothing",

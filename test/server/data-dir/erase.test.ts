@@ -2,11 +2,12 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { storePath } from "../../storage/store-path.js";
 import { keysAndHash, leaveDeadSecret, secret } from "../../support/dead-secret.js";
 import { run } from "../../support/fakes/fake-host.js";
 import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
-import { fill, openIn, withDirectory } from "../../support/store-fixture.js";
+import { fill, openIn } from "../../support/store-fixture.js";
 import { cases } from "../../support/vitest/runs.js";
 
 function hasSecret(directory: string): boolean {
@@ -47,13 +48,13 @@ test.each(cases(["running"], ["stopped"]))(
   },
 );
 
-test("`defrag` erases a short value that LevelDB has only in its log so far", () =>
-  withDirectory(async (directory) => {
-    const store = await openIn(directory);
-    store.append(2, 0, false, Buffer.from(secret));
-    await fill(store, 3, 5);
-    await store.compact(5, ({ main }) => main > 2);
-    await store.defragment();
-    await store.close();
-    expect(hasSecret(directory)).toBe(false);
-  }));
+test("`defrag` erases a short value that LevelDB has only in its log so far", async () => {
+  const directory = await storePath();
+  const store = await openIn(directory);
+  store.append(2, 0, false, Buffer.from(secret));
+  await fill(store, 3, 5);
+  await store.compact(5, ({ main }) => main > 2);
+  await store.defragment();
+  await store.close();
+  expect(hasSecret(directory)).toBe(false);
+});

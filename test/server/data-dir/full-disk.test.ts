@@ -12,15 +12,11 @@ import * as pb from "../../../src/gen/etcdserver.js";
 import { StatusCode } from "../../../src/http2/rpc.js";
 import { RawClient } from "../../support/clients/raw-client.js";
 import { runToEnd } from "../../support/processes/child-process.js";
-import {
-  type ClusterPlan,
-  clientEndpoint,
-  planCluster,
-  RunningMember,
-} from "../../support/processes/cluster.js";
+import { clientEndpoint, planCluster, RunningMember } from "../../support/processes/cluster.js";
 import { RemoteFailpoints } from "../../support/processes/remote-failpoints.js";
 import { repositoryRoot, requireOurBinary } from "../../support/processes/server-binary.js";
 import { fillDisk, mountRefusal, SmallDisks } from "../../support/processes/small-disks.js";
+import { forEachTest } from "../../support/vitest/fixtures.js";
 import { isLeftOut } from "../../support/vitest/leave-out.js";
 import { longTest } from "../../support/vitest/long-test.js";
 
@@ -32,8 +28,6 @@ const title = refusal === undefined ? "a full disk" : `a full disk (can not moun
 
 describe.skipIf(isLeftOut(refusal))(title, () => {
   const binary = requireOurBinary();
-  let plan: ClusterPlan;
-  let small: SmallDisks;
   /** The disk, seen from outside of its mount namespace. */
   let disk: string;
   /** The file of another program on the same disk. */
@@ -41,17 +35,18 @@ describe.skipIf(isLeftOut(refusal))(title, () => {
   let member: RunningMember;
   let client: RawClient | undefined;
 
-  beforeEach(async () => {
-    plan = await planCluster(1);
-    small = await SmallDisks.mount(plan.members, diskMib);
+  const plan = forEachTest(() => planCluster(1), Symbol.asyncDispose);
+  const small = forEachTest(
+    () => SmallDisks.mount(plan.members, diskMib),
+    (small) => small.unmount(),
+  );
+  beforeEach(() => {
     disk = small.directory(plan.members[0]!);
     other = join(disk, "other");
   });
   afterEach(async () => {
     client?.close();
     await member?.process.kill();
-    await small?.unmount();
-    await plan.directory.remove();
   });
 
   async function start(env: Readonly<Record<string, string>> = {}): Promise<void> {

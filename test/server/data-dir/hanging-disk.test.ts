@@ -4,17 +4,16 @@ import type { FailpointName } from "../../../src/base/etcd/failpoint.js";
 import { httpGet } from "../../support/clients/http-get.js";
 import { postJson } from "../../support/clients/http-post.js";
 import { TestProcess } from "../../support/processes/child-process.js";
-import { type ClusterPlan, memberArgs, planCluster, RunningMember } from "../../support/processes/cluster.js";
+import { memberArgs, planCluster, RunningMember } from "../../support/processes/cluster.js";
 import { RemoteFailpoints } from "../../support/processes/remote-failpoints.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
+import { forAllTests } from "../../support/vitest/fixtures.js";
 
-let plan: ClusterPlan;
 let member: RunningMember;
-let failpoints: RemoteFailpoints;
 
+const plan = forAllTests(() => planCluster(1), Symbol.asyncDispose);
+const failpoints = forAllTests(() => RemoteFailpoints.choosePort());
 beforeAll(async () => {
-  plan = await planCluster(1);
-  failpoints = await RemoteFailpoints.choosePort();
   const [only] = plan.members;
   const binary = requireOurBinary();
   const options = { env: failpoints.env };
@@ -24,10 +23,7 @@ beforeAll(async () => {
   );
   await member.healthy();
 });
-afterAll(async () => {
-  await member.process.kill();
-  await plan.directory.remove();
-});
+afterAll(() => member.process.kill());
 
 const put = (key: string) => postJson(member.url("/v3/kv/put"), { key: Buffer.from(key).toString("base64") });
 const statusOf = async (path: string): Promise<number> => (await httpGet(member.url(path))).status;

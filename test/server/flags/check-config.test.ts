@@ -1,23 +1,23 @@
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { checkConfig } from "../../../src/server/check/check-config.js";
 import { extensions } from "../../../src/server/extensions.js";
 import { makeAgeKey } from "../../support/certificates/age-keys.js";
 import { build, ext, keyPem, loopback, pem } from "../../support/certificates/built-certificates.js";
+import { listenOnLoopback } from "../../support/network/ports.js";
 import { runToEnd } from "../../support/processes/child-process.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
-import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
+import { tempDirForAllTests } from "../../support/vitest/fixtures.js";
 import { configOf } from "./loaded.js";
 
 type Variables = Readonly<Record<string, string>>;
 
-let temp: TempDir;
 const at = (text: string): string => text.replaceAll("./", `${temp.path}/`);
 
+const temp = tempDirForAllTests("check-config");
 beforeAll(async () => {
-  temp = await makeTempDir("check-config");
   const ca = build({ name: "ca", extensions: [ext.ca()] });
   const oldCa = build({ name: "old", extensions: [ext.ca()], days: [-9, -1] });
   const write = (name: string, content: Buffer | string) => writeFileSync(join(temp.path, name), content);
@@ -38,7 +38,6 @@ beforeAll(async () => {
   write("etcd/member/snap/db", "");
   await makeAgeKey(temp.path, "age");
 });
-afterAll(() => temp.remove());
 
 /** "./" stands for the folder of the files. */
 const healthy: Variables = {
@@ -141,9 +140,9 @@ describe("the program", () => {
 
   test("exits with status 0 beside a port that is in use, and creates nothing", async () => {
     const busy = createServer();
-    await new Promise<void>((resolve) => busy.listen(0, "127.0.0.1", resolve));
+    const port = await listenOnLoopback(busy);
     onTestFinished(() => void busy.close());
-    const url = `https://127.0.0.1:${(busy.address() as { port: number }).port}`;
+    const url = `https://127.0.0.1:${port}`;
     const result = await run(["--check-config"], { ...healthy, ETCD_LISTEN_CLIENT_URLS: url });
     expect(result).toMatchObject({ code: 0, stdout: "The configuration is valid.", stderr: "" });
     expect(readdirSync(temp.path)).not.toContain("new");

@@ -1,18 +1,14 @@
 import { truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { extensions } from "../../../src/server/extensions.js";
 import { loadConfig } from "../../../src/server/flags/load-config.js";
 import { urlTexts } from "../../../src/server/flags/urls.js";
-import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
+import { tempDirForAllTests } from "../../support/vitest/fixtures.js";
 import { configOf, mistakeOf, warningsOf } from "./loaded.js";
 
 describe("a configuration file", () => {
-  let directory: TempDir;
-  beforeAll(async () => {
-    directory = await makeTempDir("config-file");
-  });
-  afterAll(() => directory.remove());
+  const directory = tempDirForAllTests("config-file");
 
   async function file(text: string | Buffer): Promise<string> {
     const path = join(directory.path, "etcd.conf.yml");

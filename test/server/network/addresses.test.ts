@@ -8,20 +8,16 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { missingNetworks, NetworkProcess, writeHosts } from "../../support/network/network-namespace.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
 import { logMessage } from "../../support/processes/server-log.js";
-import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
+import { tempDirForEachTest } from "../../support/vitest/fixtures.js";
 import { leaveOut } from "../../support/vitest/leave-out.js";
 
-let directory: TempDir;
 let hostsFile: string;
 let member: NetworkProcess;
-beforeEach(async () => {
-  directory = await makeTempDir("addresses");
+const directory = tempDirForEachTest("addresses");
+beforeEach(() => {
   hostsFile = join(directory.path, "hosts");
 });
-afterEach(async () => {
-  await member.kill();
-  await directory.remove();
-});
+afterEach(() => member.kill());
 
 function start(flags: readonly string[], { ipv6 } = { ipv6: true }): void {
   const args = [

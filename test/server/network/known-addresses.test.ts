@@ -1,19 +1,17 @@
 /** DNS that is down must not keep a cluster down whose members stand where they stood. */
 import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { silentLogger } from "../../../src/base/logger.js";
 import { KnownAddresses } from "../../../src/server/network/known-addresses.js";
-import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
+import { tempDirForEachTest } from "../../support/vitest/fixtures.js";
 
-let directory: TempDir;
 /** What DNS says; undefined: it fails. "silent": it never answers. */
 let dns: readonly string[] | "silent" | undefined;
-beforeEach(async () => {
-  directory = await makeTempDir("known-addresses");
+const directory = tempDirForEachTest("known-addresses");
+beforeEach(() => {
   dns = ["10.0.0.2", "10.0.0.1"];
 });
-afterEach(() => directory.remove());
 
 const answer = async (): Promise<readonly string[]> => {
   if (dns === "silent") return new Promise(() => {});

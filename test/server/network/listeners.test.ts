@@ -5,7 +5,7 @@
 import { renameSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, expect, test } from "vitest";
 import { silentLogger as log } from "../../../src/base/logger.js";
 import { exchange } from "../../../src/net/etcd-peer/exchange.js";
 import type { ConnectPeer } from "../../../src/net/peer/lane.js";
@@ -20,17 +20,11 @@ import { withAutoTls } from "../../../src/server/tls/auto-tls.js";
 import { writeTlsFiles } from "../../support/certificates/certificates.js";
 import { defaultOptions } from "../../support/network/grpc-server.js";
 import { freePorts } from "../../support/network/ports.js";
-import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
+import { tempDirForEachTest } from "../../support/vitest/fixtures.js";
 
-let directory: TempDir;
 let listeners: Listeners;
-beforeEach(async () => {
-  directory = await makeTempDir("unix");
-});
-afterEach(async () => {
-  await listeners.close({ graceMs: 0 });
-  await directory.remove();
-});
+const directory = tempDirForEachTest("unix");
+afterEach(() => listeners.close({ graceMs: 0 }));
 
 async function open(url: string, ...tlsFlags: readonly string[]): Promise<ServerConfig> {
   const flags = ["--name=m1", `--listen-peer-urls=${url}`, `--initial-advertise-peer-urls=${url}`];

@@ -9,21 +9,21 @@ import type { ServerConfig } from "../../../src/server/flags/server-config.js";
 import type { KnownAddresses } from "../../../src/server/network/known-addresses.js";
 import { peerDialers } from "../../../src/server/network/peer-connector.js";
 import { memoryOfProcess } from "../../../src/server/process/process-memory.js";
-import { startServer, type TestServer } from "../../support/network/grpc-server.js";
+import { startServer } from "../../support/network/grpc-server.js";
 import { freePorts } from "../../support/network/ports.js";
+import { forEachTest } from "../../support/vitest/fixtures.js";
 import { configOf } from "../flags/loaded.js";
 
 /** A machine must take the connection within a second and the election timeout. */
 const args = ["--heartbeat-interval=10", "--election-timeout=50"];
 const addresses = { lookup: async () => [], reached: () => {} } as unknown as KnownAddresses;
 
-let server: TestServer;
 let relay: Server;
 let url: string;
 /** The system takes the connection, and the first answer of the program comes so much later. */
 let answerMs: number;
+const server = forEachTest(startServer, "close");
 beforeEach(async () => {
-  server = await startServer();
   relay = createServer((near) => {
     const far = connect(server.port, "127.0.0.1");
     for (const socket of [near, far]) socket.on("error", () => {});
@@ -34,9 +34,8 @@ beforeEach(async () => {
   await new Promise<void>((resolve) => relay.listen(port, "127.0.0.1", resolve));
   url = `http://127.0.0.1:${port}`;
 });
-afterEach(async () => {
+afterEach(() => {
   relay.close();
-  await server.close();
 });
 
 test("a member whose program needs longer than an election timeout to answer is reached", async () => {

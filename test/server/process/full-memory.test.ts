@@ -4,32 +4,29 @@
  */
 
 import "../../support/vitest/own-modules.js";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, expect, test } from "vitest";
 import { addUsers, User } from "../../../cluster-test/scenarios/greedy/users.js";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import * as pb from "../../../src/gen/etcdserver.js";
 import { StandbyWaitRequest, StandbyWaitResponse } from "../../../src/gen/quorate.js";
 import { inParallel, RawClient } from "../../support/clients/raw-client.js";
 import { TestProcess } from "../../support/processes/child-process.js";
-import { type ClusterPlan, memberArgs, planCluster, RunningMember } from "../../support/processes/cluster.js";
+import { memberArgs, planCluster, RunningMember } from "../../support/processes/cluster.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
+import { forEachTest } from "../../support/vitest/fixtures.js";
 import { longTest } from "../../support/vitest/long-test.js";
 
 const keysPerTxn = 2_000;
 const keyBytes = 600;
 
 const binary = requireOurBinary();
-let plan: ClusterPlan;
 let member: RunningMember;
 let client: RawClient;
 
-beforeEach(async () => {
-  plan = await planCluster(1);
-});
+const plan = forEachTest(() => planCluster(1), Symbol.asyncDispose);
 afterEach(async () => {
   client?.close();
   await member?.process.kill();
-  await plan.directory.remove();
 });
 
 async function start(heapMib = 48): Promise<void> {

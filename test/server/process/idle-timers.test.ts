@@ -4,7 +4,7 @@ import { silentLogger } from "../../../src/base/logger.js";
 import type { Clock } from "../../../src/core/ports/clock.js";
 import { ClusterTime } from "../../../src/embedded/cluster-time.js";
 import { embedMember, type RunningServer } from "../../../src/server/embed.js";
-import { makeTempDir } from "../../support/temp-dir.js";
+import { tempPathForTest } from "../../support/vitest/fixtures.js";
 
 const seconds = 60;
 
@@ -26,8 +26,7 @@ test("an idle member fires few timers, and none for a standby that it does not h
     every: (intervalMs, fire) => time.clock.every(intervalMs, counted(fire)),
     after: (delayMs, fire) => time.clock.after(delayMs, counted(fire)),
   };
-  const { path, remove } = await makeTempDir("idle");
-  onTestFinished(remove);
+  const path = await tempPathForTest("idle");
   const url = "http://127.0.0.1:0";
   const server = await embedMember(
     { "data-dir": path, "listen-client-urls": url, "advertise-client-urls": url },

@@ -11,9 +11,10 @@ import * as pb from "../../../src/gen/etcdserver.js";
 import { openPost, postJson } from "../../support/clients/http-post.js";
 import { inParallel, RawClient } from "../../support/clients/raw-client.js";
 import { TestProcess } from "../../support/processes/child-process.js";
-import { type ClusterPlan, memberArgs, planCluster, RunningMember } from "../../support/processes/cluster.js";
+import { memberArgs, planCluster, RunningMember } from "../../support/processes/cluster.js";
 import { residentBytes } from "../../support/processes/proc.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
+import { forAllTests } from "../../support/vitest/fixtures.js";
 
 const binary = requireOurBinary();
 /** Small values are copied into an answer, so that each of its ranges takes memory. */
@@ -29,11 +30,10 @@ const reads = Array.from({ length: ranges }, () => operation);
 const onePut = { key: Buffer.from("c"), value: Buffer.from("1") };
 const write = { request: { $case: "requestPut" as const, value: newMessage(pb.PutRequest, onePut) } };
 
-let plan: ClusterPlan;
 let member: RunningMember;
 
+const plan = forAllTests(() => planCluster(1), Symbol.asyncDispose);
 beforeAll(async () => {
-  plan = await planCluster(1);
   const own = plan.members[0]!;
   const args = memberArgs(binary, own, plan.members);
   member = new RunningMember(own, new TestProcess(binary.path, args));
@@ -50,10 +50,7 @@ beforeAll(async () => {
   });
   client.close();
 });
-afterAll(async () => {
-  await member?.process.kill();
-  await plan.directory.remove();
-});
+afterAll(() => member?.process.kill());
 
 interface OpenCall {
   readonly stream: ClientHttp2Stream;

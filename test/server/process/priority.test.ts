@@ -19,15 +19,11 @@ function priorities(pid: number): readonly number[] {
 test.runIf(process.platform === "linux")(
   "all threads of a member have the same priority, also those that hash",
   async () => {
-    const cluster = await ProcessCluster.start(requireOurBinary(), { count: 1 });
-    try {
-      const [member] = cluster.members;
-      await postJson(member!.url("/v3/auth/user/add"), { name: "alice", password: "secret" });
-      const found = priorities(member!.process.pid);
-      expect(found.length).toBeGreaterThan(4);
-      expect(new Set(found).size).toBe(1);
-    } finally {
-      await cluster.destroy();
-    }
+    await using cluster = await ProcessCluster.start(requireOurBinary(), { count: 1 });
+    const [member] = cluster.members;
+    await postJson(member!.url("/v3/auth/user/add"), { name: "alice", password: "secret" });
+    const found = priorities(member!.process.pid);
+    expect(found.length).toBeGreaterThan(4);
+    expect(new Set(found).size).toBe(1);
   },
 );

@@ -2,12 +2,12 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, expect, test } from "vitest";
 import { freePorts } from "../../support/network/ports.js";
 import { TestProcess } from "../../support/processes/child-process.js";
 import { findProgram, requireOurBinary } from "../../support/processes/server-binary.js";
 import { logMessage } from "../../support/processes/server-log.js";
-import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
+import { tempDirForEachTest } from "../../support/vitest/fixtures.js";
 import { leaveOut } from "../../support/vitest/leave-out.js";
 
 /** Prints each message and the process that sent it. systemd accepts only the main process of the unit. */
@@ -23,15 +23,9 @@ while True:
     credentials = [data for _, kind, data in ancillary if kind == socket.SCM_CREDENTIALS]
     print(text.decode(), "from", struct.unpack("3i", credentials[0])[0], flush=True)`;
 
-let directory: TempDir;
 const started: TestProcess[] = [];
-beforeEach(async () => {
-  directory = await makeTempDir("systemd");
-});
-afterEach(async () => {
-  await Promise.all(started.splice(0).map((process) => process.kill()));
-  await directory.remove();
-});
+const directory = tempDirForEachTest("systemd");
+afterEach(() => Promise.all(started.splice(0).map((process) => process.kill())));
 
 function start(command: string, args: readonly string[], env: Readonly<Record<string, string>>): TestProcess {
   const process = new TestProcess(command, args, { env });

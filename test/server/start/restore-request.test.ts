@@ -1,12 +1,11 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { readRestoreRequest } from "../../../src/server/start/restore-request.js";
-import { makeTempDir } from "../../support/temp-dir.js";
+import { tempPathForTest } from "../../support/vitest/fixtures.js";
 
 async function requestIn(files: Readonly<Record<string, string>>, restoreFrom = "") {
-  const { path, remove } = await makeTempDir("restore-request");
-  onTestFinished(remove);
+  const path = await tempPathForTest("restore-request");
   mkdirSync(join(path, "..data"));
   for (const [name, text] of Object.entries(files)) writeFileSync(join(path, name), text);
   return readRestoreRequest({ restoreFrom, restoreRequestDir: path });

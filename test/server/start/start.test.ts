@@ -1,7 +1,7 @@
 import { chmodSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { etcdVersion, quorateVersion } from "../../../src/base/etcd/version.js";
 import { type Logger, silentLogger } from "../../../src/base/logger.js";
 import { prepareDataDir } from "../../../src/server/data-dir/data-dir.js";
@@ -10,14 +10,11 @@ import { FlagTable } from "../../../src/server/flags/flag-table.js";
 import { flagsText } from "../../../src/server/flags/help.js";
 import { describeStartFailure } from "../../../src/server/process/process-life.js";
 import { versionText } from "../../../src/server/process/version-text.js";
-import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
+import { listenOnLoopback } from "../../support/network/ports.js";
+import { tempDirForEachTest } from "../../support/vitest/fixtures.js";
 
 describe("the data directory", () => {
-  let directory: TempDir;
-  beforeEach(async () => {
-    directory = await makeTempDir("data-dir");
-  });
-  afterEach(() => directory.remove());
+  const directory = tempDirForEachTest("data-dir");
 
   function warningsOf(path: string): readonly string[] {
     const warnings: string[] = [];
@@ -77,8 +74,7 @@ describe("the data directory", () => {
 
 test("the error for a port in use has the address", async () => {
   const first = createServer();
-  await new Promise<void>((resolve) => first.listen({ host: "127.0.0.1", port: 0 }, resolve));
-  const { port } = first.address() as { readonly port: number };
+  const port = await listenOnLoopback(first);
   const failure = await new Promise<Error>((resolve) => {
     createServer().once("error", resolve).listen({ host: "127.0.0.1", port });
   });

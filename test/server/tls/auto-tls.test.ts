@@ -5,7 +5,7 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { mkdirSync, readFileSync, rmdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { type Logger, silentLogger } from "../../../src/base/logger.js";
 import { type LoadedConfig, loadConfig } from "../../../src/server/flags/load-config.js";
 import type { ServerConfig, TlsConfig } from "../../../src/server/flags/server-config.js";
@@ -14,17 +14,15 @@ import { withAutoTls } from "../../../src/server/tls/auto-tls.js";
 import { dialTls, listenTls } from "../../../src/server/tls/tls.js";
 import { noDeadline, openChannel } from "../../support/clients/open-channel.js";
 import { startServer } from "../../support/network/grpc-server.js";
-import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
+import { tempDirForEachTest } from "../../support/vitest/fixtures.js";
 
-let directory: TempDir;
 let lines: string[];
 const note = (_caller: string, text: string): void => void lines.push(text);
 const log: Logger = { ...silentLogger, info: note, warn: note };
-beforeEach(async () => {
-  directory = await makeTempDir("auto-tls");
+const directory = tempDirForEachTest("auto-tls");
+beforeEach(() => {
   lines = [];
 });
-afterEach(() => directory.remove());
 
 type Loaded = Extract<LoadedConfig, { readonly kind: "run" }>;
 

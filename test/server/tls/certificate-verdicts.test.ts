@@ -3,13 +3,11 @@
  * etcd, or somebody gets in whom no CA knows.
  */
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import type { AddressInfo } from "node:net";
+import { writeFileSync } from "node:fs";
 import { Socket } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import tls from "node:tls";
-import { afterAll, afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
+import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { type Logger, silentLogger } from "../../../src/base/logger.js";
 import { connectOptions, prepareTls } from "../../../src/client/connection/tls-settings.js";
 import { isValidForHost } from "../../../src/http2/tls/certificate-name.js";
@@ -32,8 +30,11 @@ import {
   x509,
 } from "../../support/certificates/built-certificates.js";
 import { certificateFor, chainCases, hostCases } from "../../support/certificates/certificate-cases.js";
+import { policy } from "../../support/certificates/tls-policy.js";
 import { noDeadline, openChannel } from "../../support/clients/open-channel.js";
 import { startServer, type TestServer } from "../../support/network/grpc-server.js";
+import { listenOnLoopback } from "../../support/network/ports.js";
+import { tempPathForSuite } from "../../support/vitest/fixtures.js";
 
 /** Everything that a patch of Node's TLS could replace. The first value is taken before any connection. */
 function tlsGlobals(): readonly unknown[] {
@@ -51,13 +52,7 @@ function tlsGlobals(): readonly unknown[] {
 }
 const globalsBefore = tlsGlobals();
 
-const folder = mkdtempSync(join(tmpdir(), "certificate-verdicts-"));
-const policy = {
-  minVersion: "TLSv1.2",
-  maxVersion: undefined,
-  ciphers: [],
-  selfSignedValidityYears: 1,
-} as const;
+const folder = tempPathForSuite("certificate-verdicts");
 const root = build({ name: "usual root", extensions: [ext.ca()] });
 const usual = [build({ name: "usual", issuer: root, extensions: [ext.names(loopback)] })];
 
@@ -73,7 +68,6 @@ afterEach(async () => {
   running = undefined;
   warnings = [];
 });
-afterAll(() => rmSync(folder, { recursive: true }));
 
 function write(name: string, content: Buffer | string): string {
   writeFileSync(join(folder, name), content);
@@ -188,8 +182,8 @@ test("a server that is refused receives no byte of the request", async () => {
         socket.end("HTTP/1.1 204 No Content\r\n\r\n");
       }),
   );
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const to = { host: "127.0.0.1", port: (server.address() as AddressInfo).port };
+  const port = await listenOnLoopback(server);
+  const to = { host: "127.0.0.1", port };
   const get = (path: string, trusted: Built) =>
     once(singleRequest(to, asClient([trusted]), { path, timeout: 60_000 }).end(), "response");
   await expect(get("/secret", root)).rejects.toThrow("unknown authority");

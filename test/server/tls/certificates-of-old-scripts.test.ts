@@ -3,10 +3,9 @@
  * here, or a member lets somebody in whom no CA knows.
  */
 import type { X509Certificate } from "node:crypto";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { afterEach, beforeAll, describe, expect, test } from "vitest";
 import { type Logger, silentLogger } from "../../../src/base/logger.js";
 import { connectOptions, prepareTls } from "../../../src/client/connection/tls-settings.js";
 import type { ClientTls } from "../../../src/http2/tls/client-tls.js";
@@ -16,17 +15,13 @@ import { dialTls, listenTls } from "../../../src/server/tls/tls.js";
 import { chainFault } from "../../../src/tls/certificate-chain.js";
 import { loadPem, readCertificates } from "../../../src/tls/pem.js";
 import { type KeyPair, makeAuthority } from "../../support/certificates/certificates.js";
+import { policy } from "../../support/certificates/tls-policy.js";
 import { noDeadline, openChannel } from "../../support/clients/open-channel.js";
 import { startServer, type TestServer } from "../../support/network/grpc-server.js";
+import { tempPathForSuite } from "../../support/vitest/fixtures.js";
 
-const folder = mkdtempSync(join(tmpdir(), "old-scripts-"));
+const folder = tempPathForSuite("old-scripts");
 const path = (name: string): string => join(folder, name);
-const policy = {
-  minVersion: "TLSv1.2",
-  maxVersion: undefined,
-  ciphers: [],
-  selfSignedValidityYears: 1,
-} as const;
 const localhost = "subjectAltName=IP:127.0.0.1,DNS:localhost";
 const ofAuthority = "basicConstraints=critical,CA:TRUE";
 const withoutKeyIds = "authorityKeyIdentifier=none\nsubjectKeyIdentifier=none";
@@ -96,7 +91,6 @@ afterEach(async () => {
   await running?.close();
   running = undefined;
 });
-afterAll(() => rmSync(folder, { recursive: true }));
 
 function tlsOf(pair: KeyPair, name: string): TlsConfig {
   writeFileSync(path(`${name}.crt`), pair.cert);

@@ -12,6 +12,7 @@ import {
   memberFiles,
   newCa,
 } from "../../support/certificates/member-files.js";
+import { listenOnLoopback } from "../../support/network/ports.js";
 
 const [oldCa, nextCa] = [newCa("old"), newCa("next")];
 const usual = { own: issued(oldCa), trusted: [oldCa] };
@@ -111,11 +112,9 @@ test("a member that is down, or that does not answer, is no problem of certifica
   await m2.server.close();
   expect(await laterProblemsOf([m1])).toEqual([]);
   const silent = createServer((socket) => onTestFinished(() => void socket.destroy()));
-  await new Promise<void>((resolve) => silent.listen(0, "127.0.0.1", resolve));
+  const port = await listenOnLoopback(silent);
   onTestFinished(() => void silent.close());
-  m1.state.linked = [
-    { name: "m3", urls: [`https://127.0.0.1:${(silent.address() as { port: number }).port}`] },
-  ];
+  m1.state.linked = [{ name: "m3", urls: [`https://127.0.0.1:${port}`] }];
   expect(await laterProblemsOf([m1])).toEqual([]);
 });
 

@@ -2,12 +2,11 @@
  * A revocation hits exactly its certificate, in both directions. If these fail, a revoked member still gets the cluster's data, or
  * the certificate of another CA is refused for its serial number.
  */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { type AddressInfo, Socket } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createServer } from "node:tls";
-import { afterAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { silentLogger } from "../../../src/base/logger.js";
 import { singleRequest } from "../../../src/http2/tls/client-tls.js";
 import { noTls } from "../../../src/server/flags/no-tls.js";
@@ -26,9 +25,10 @@ import {
   x509,
 } from "../../support/certificates/built-certificates.js";
 import { attribute, entry, list, named } from "../../support/certificates/built-lists.js";
+import { policy } from "../../support/certificates/tls-policy.js";
+import { tempPathForSuite } from "../../support/vitest/fixtures.js";
 
-const folder = mkdtempSync(join(tmpdir(), "revocation-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = tempPathForSuite("revocation");
 
 const root = build({ name: "Root Cä", extensions: [ext.ca()] });
 const ofRoot = named(root.name);
@@ -115,12 +115,6 @@ describe("an entry of a list", () => {
 
 describe("an outgoing connection", () => {
   const [crlFile, trustedCaFile] = [join(folder, "crl"), join(folder, "ca.crt")];
-  const policy = {
-    minVersion: "TLSv1.2",
-    maxVersion: undefined,
-    ciphers: [],
-    selfSignedValidityYears: 1,
-  } as const;
 
   function dialer(trusted: readonly Built[], log = silentLogger): DialTls {
     writeFileSync(trustedCaFile, pem(trusted));

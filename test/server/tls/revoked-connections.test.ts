@@ -1,11 +1,10 @@
 /** If these fail, a stolen key keeps the connections that it has, or a mistake with a file disconnects everybody. */
 import { once } from "node:events";
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { type AddressInfo, connect as connectNet, type Socket } from "node:net";
-import { tmpdir } from "node:os";
+import { connect as connectNet, type Socket } from "node:net";
 import { join } from "node:path";
 import { connect, createServer } from "node:tls";
-import { afterAll, expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { type Logger, silentLogger } from "../../../src/base/logger.js";
 import { secureSocket } from "../../../src/http2/tls/client-tls.js";
 import { noTls } from "../../../src/server/flags/no-tls.js";
@@ -20,18 +19,14 @@ import {
   pem,
 } from "../../support/certificates/built-certificates.js";
 import { entry, list, named } from "../../support/certificates/built-lists.js";
+import { policy } from "../../support/certificates/tls-policy.js";
 import { noDeadline, openChannel } from "../../support/clients/open-channel.js";
 import { startServer } from "../../support/network/grpc-server.js";
+import { listenOnLoopback } from "../../support/network/ports.js";
+import { tempPathForSuite } from "../../support/vitest/fixtures.js";
 
-const folder = mkdtempSync(join(tmpdir(), "revoked-connections-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = tempPathForSuite("revoked-connections");
 
-const policy = {
-  minVersion: "TLSv1.2",
-  maxVersion: undefined,
-  ciphers: [],
-  selfSignedValidityYears: 1,
-} as const;
 const newCa = (name: string): Built => build({ name, extensions: [ext.ca()] });
 const [oldCa, nextCa] = [newCa("old"), newCa("next")];
 const issue = (issuer: Built, serial: string, days?: readonly [number, number]): Built =>
@@ -141,8 +136,8 @@ test("a member closes its own connection to a server that is revoked", async () 
     const server = createServer({ cert: pem([shown]), key: keyPem(shown) }, (socket) =>
       socket.on("error", () => {}),
     );
-    await once(server.listen(0, "127.0.0.1"), "listening");
-    const plain = connectNet((server.address() as AddressInfo).port, "127.0.0.1");
+    const port = await listenOnLoopback(server);
+    const plain = connectNet(port, "127.0.0.1");
     const socket = await secureSocket(plain, await dial("127.0.0.1"), new AbortController().signal);
     onTestFinished(() => {
       server.close();

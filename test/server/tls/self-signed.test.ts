@@ -57,22 +57,18 @@ test("the validity is exact to the second, also after 2049, when the date format
 });
 
 test("the certificate has etcd's subject and usages, and OpenSSL accepts it in strict mode", async () => {
-  const directory = await makeTempDir("self-signed");
-  try {
-    const path = join(directory.path, "cert.pem");
-    const notAfter = new Date(Date.now() + 3_600_000);
-    const hosts = Array.from({ length: 40 }, (_, n) => `10.0.0.${n}`);
-    writeFileSync(path, makeSelfSigned({ hosts, notBefore, notAfter }).certificate);
-    const strict = ["verify", "-x509_strict", "-purpose", "sslserver", "-CAfile", path, path];
-    expect(execFileSync("openssl", strict, { encoding: "utf8" })).toContain("OK");
-    const text = execFileSync("openssl", ["x509", "-in", path, "-noout", "-text"], { encoding: "utf8" });
-    expect(text).toMatch(/Issuer: O ?= ?etcd\n/);
-    expect(text).toMatch(/Subject: O ?= ?etcd\n/);
-    expect(text).toMatch(/Key Usage: critical\s+Digital Signature, Key Encipherment, CRL Sign\n/);
-    expect(text).toMatch(/Extended Key Usage: \s+TLS Web Server Authentication\n/);
-    expect(text).toMatch(/Basic Constraints: critical\s+CA:TRUE\n/);
-    expect(text).toContain("ecdsa-with-SHA512");
-  } finally {
-    await directory.remove();
-  }
+  await using directory = await makeTempDir("self-signed");
+  const path = join(directory.path, "cert.pem");
+  const notAfter = new Date(Date.now() + 3_600_000);
+  const hosts = Array.from({ length: 40 }, (_, n) => `10.0.0.${n}`);
+  writeFileSync(path, makeSelfSigned({ hosts, notBefore, notAfter }).certificate);
+  const strict = ["verify", "-x509_strict", "-purpose", "sslserver", "-CAfile", path, path];
+  expect(execFileSync("openssl", strict, { encoding: "utf8" })).toContain("OK");
+  const text = execFileSync("openssl", ["x509", "-in", path, "-noout", "-text"], { encoding: "utf8" });
+  expect(text).toMatch(/Issuer: O ?= ?etcd\n/);
+  expect(text).toMatch(/Subject: O ?= ?etcd\n/);
+  expect(text).toMatch(/Key Usage: critical\s+Digital Signature, Key Encipherment, CRL Sign\n/);
+  expect(text).toMatch(/Extended Key Usage: \s+TLS Web Server Authentication\n/);
+  expect(text).toMatch(/Basic Constraints: critical\s+CA:TRUE\n/);
+  expect(text).toContain("ecdsa-with-SHA512");
 });

@@ -4,32 +4,28 @@
  */
 import "../../support/vitest/own-modules.js";
 import { X509Certificate } from "node:crypto";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import type { Socket } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect as connectTls, type SecureVersion } from "node:tls";
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
 import { type Logger, silentLogger } from "../../../src/base/logger.js";
 import type { GrpcChannel } from "../../../src/http2/client/client.js";
 import { ConfigError } from "../../../src/server/flags/config-error.js";
+import { noTls } from "../../../src/server/flags/no-tls.js";
 import type { TlsConfig } from "../../../src/server/flags/server-config.js";
 import type { Resolver } from "../../../src/server/tls/address-check.js";
 import { CertificateRules } from "../../../src/server/tls/certificate-rules.js";
 import { parseRevocationLists } from "../../../src/server/tls/revocation-list.js";
 import { dialTls, listenTls } from "../../../src/server/tls/tls.js";
 import { type Authority, type KeyPair, makeAuthority } from "../../support/certificates/certificates.js";
+import { policy } from "../../support/certificates/tls-policy.js";
 import { noDeadline, openChannel } from "../../support/clients/open-channel.js";
 import { startServer, type TestServer } from "../../support/network/grpc-server.js";
+import { tempPathForSuite } from "../../support/vitest/fixtures.js";
 
-const folder = mkdtempSync(join(tmpdir(), "server-tls-"));
+const folder = tempPathForSuite("server-tls");
 const path = (name: string): string => join(folder, name);
-const policy = {
-  minVersion: "TLSv1.2",
-  maxVersion: undefined,
-  ciphers: [],
-  selfSignedValidityYears: 1,
-} as const;
 const emptyResolver: Resolver = { reverse: async () => [], lookup: async () => [] };
 const localhost = "subjectAltName=IP:127.0.0.1,DNS:localhost";
 
@@ -47,7 +43,6 @@ beforeAll(() => {
 });
 afterAll(() => {
   authority.close();
-  rmSync(folder, { recursive: true });
 });
 
 function writePair(pair: KeyPair, name = "server"): void {
@@ -57,17 +52,11 @@ function writePair(pair: KeyPair, name = "server"): void {
 
 function tlsConfig(change: Partial<TlsConfig> = {}): TlsConfig {
   return {
+    ...noTls,
     certFile: path("server.crt"),
     keyFile: path("server.key"),
-    clientCertFile: "",
-    clientKeyFile: "",
     trustedCaFile: path("ca.crt"),
-    crlFile: "",
     clientCertAuth: true,
-    allowedCommonNames: [],
-    allowedHostnames: [],
-    autoTls: false,
-    skipClientSanVerification: false,
     ...change,
   };
 }

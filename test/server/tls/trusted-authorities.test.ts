@@ -3,28 +3,24 @@
  * that has only the certificate of an intermediate CA cannot use TLS, or an expired one locks everybody out.
  */
 import "../../support/vitest/own-modules.js";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { type Logger, silentLogger } from "../../../src/base/logger.js";
 import { TlsSettings } from "../../../src/client/connection/tls-settings.js";
 import { sharedClient } from "../../../src/extensions/backups/storage/s3/s3-request.js";
+import { noTls } from "../../../src/server/flags/no-tls.js";
 import type { TlsConfig } from "../../../src/server/flags/server-config.js";
 import { dialTls, listenTls } from "../../../src/server/tls/tls.js";
 import { type KeyPair, makeAuthority } from "../../support/certificates/certificates.js";
+import { policy } from "../../support/certificates/tls-policy.js";
 import { noDeadline, openChannel } from "../../support/clients/open-channel.js";
 import { startServer, type TestServer } from "../../support/network/grpc-server.js";
+import { tempPathForSuite } from "../../support/vitest/fixtures.js";
 
-const folder = mkdtempSync(join(tmpdir(), "trusted-authorities-"));
+const folder = tempPathForSuite("trusted-authorities");
 const path = (name: string): string => join(folder, name);
-const policy = {
-  minVersion: "TLSv1.2",
-  maxVersion: undefined,
-  ciphers: [],
-  selfSignedValidityYears: 1,
-} as const;
 const localhost = "subjectAltName=IP:127.0.0.1,DNS:localhost";
 const isAuthority = "basicConstraints=critical,CA:TRUE";
 const dayMs = 86_400_000;
@@ -73,24 +69,16 @@ beforeEach(async () => {
   running = undefined;
   refusals = [];
 });
-afterAll(async () => {
-  await running?.close();
-  rmSync(folder, { recursive: true });
-});
+afterAll(() => running?.close());
 
 function tlsConfig(trusted: string, revocations = ""): TlsConfig {
   return {
+    ...noTls,
     certFile: path("member.crt"),
     keyFile: path("member.key"),
-    clientCertFile: "",
-    clientKeyFile: "",
     trustedCaFile: path(trusted),
     crlFile: revocations && path(revocations),
     clientCertAuth: true,
-    allowedCommonNames: [],
-    allowedHostnames: [],
-    autoTls: false,
-    skipClientSanVerification: false,
   };
 }
 

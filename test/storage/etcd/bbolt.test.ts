@@ -101,16 +101,12 @@ describe("bbolt itself", () => {
   }
   test(withBbolt, async () => {
     const bbolt = await goTool("bbolt");
-    const directory = await makeTempDir("bbolt");
-    try {
-      const ours = join(directory.path, "ours.db");
-      const copy = join(directory.path, "copy.db");
-      await writeFile(ours, writeDatabase(many));
-      expect(await run(bbolt, ["check", ours], directory.path)).toBe("OK");
-      await run(bbolt, ["compact", "-o", copy, ours], directory.path);
-      expect(readDatabase(await readFile(copy))).toEqual(many);
-    } finally {
-      await directory.remove();
-    }
+    await using directory = await makeTempDir("bbolt");
+    const ours = join(directory.path, "ours.db");
+    const copy = join(directory.path, "copy.db");
+    await writeFile(ours, writeDatabase(many));
+    expect(await run(bbolt, ["check", ours], directory.path)).toBe("OK");
+    await run(bbolt, ["compact", "-o", copy, ours], directory.path);
+    expect(readDatabase(await readFile(copy))).toEqual(many);
   });
 });

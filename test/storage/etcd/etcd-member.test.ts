@@ -13,7 +13,8 @@ import { positionOf } from "../../../src/storage/etcd/snapshot-position.js";
 import { run } from "../../support/made-once.js";
 import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { findProgram } from "../../support/processes/server-binary.js";
-import { deps, openIn, withDirectory } from "../../support/store-fixture.js";
+import { deps, openIn } from "../../support/store-fixture.js";
+import { makeTempDir } from "../../support/temp-dir.js";
 import { type EtcdRelease, etcdOf, etcdReleases, goTool } from "../../support/tools/go-tools.js";
 import { leaveOut } from "../../support/vitest/leave-out.js";
 import { fileBytes, readDatabase } from "./database-file.js";
@@ -26,22 +27,18 @@ const titleOf = (release: EtcdRelease): string => `nothing of etcd ${release} is
 async function databaseOf(release: EtcdRelease): Promise<Buffer> {
   const etcd = await etcdOf(release);
   if ("missing" in etcd) throw new Error(etcd.missing);
-  const cluster = await ProcessCluster.start(etcd, { count: 1 });
-  try {
-    const [member] = cluster.members;
-    await using client = connect({ endpoints: cluster.endpoints });
-    await fill(client);
-    const etcdctl = await goTool("etcdctl");
-    const control = (...args: string[]) => run(etcdctl, ["--endpoints", member!.endpoint, ...args], ".");
-    const added = await control("member", "add", "gone", "--learner", "--peer-urls=http://127.0.0.1:1");
-    await control("member", "remove", /Member +([0-9a-f]+) added/.exec(added)![1]!);
-    await control("member", "add", "stays", "--learner", "--peer-urls=http://127.0.0.1:2");
-    await addUsers(etcdctl, member!.endpoint);
-    await member!.stop();
-    return await readFile(join(member!.plan.dataDir, "member/snap/db"));
-  } finally {
-    await cluster.destroy();
-  }
+  await using cluster = await ProcessCluster.start(etcd, { count: 1 });
+  const [member] = cluster.members;
+  await using client = connect({ endpoints: cluster.endpoints });
+  await fill(client);
+  const etcdctl = await goTool("etcdctl");
+  const control = (...args: string[]) => run(etcdctl, ["--endpoints", member!.endpoint, ...args], ".");
+  const added = await control("member", "add", "gone", "--learner", "--peer-urls=http://127.0.0.1:1");
+  await control("member", "remove", /Member +([0-9a-f]+) added/.exec(added)![1]!);
+  await control("member", "add", "stays", "--learner", "--peer-urls=http://127.0.0.1:2");
+  await addUsers(etcdctl, member!.endpoint);
+  await member!.stop();
+  return await readFile(join(member!.plan.dataDir, "member/snap/db"));
 }
 
 /** What the leader would say with it. */
@@ -96,21 +93,21 @@ describe.concurrent("a snapshot between members of both kinds", () => {
     test(titleOf(release), async () => {
       const database = await databaseOf(release);
       const sent = messageOf(database);
-      await withDirectory(async (directory) => {
-        const { message, snapshot } = await receiveEtcdSnapshot(directory, bodyOf(database, sent), deps);
-        expect(message.snapshot.metadata).toEqual(sent.snapshot.metadata);
-        await snapshot.install();
-        const store = await openIn(directory);
-        const view = await store.openView();
-        const chunks: Uint8Array[] = [];
-        for await (const chunk of (await openEtcdSnapshot(message, view)).chunks()) chunks.push(chunk);
-        const [, ...pages] = chunks;
-        const written = Buffer.concat(pages);
-        expect(readDatabase(written)).toEqual(readDatabase(database));
-        await expectReadable(release, written, database, directory);
-        await view.close();
-        await store.close();
-      });
+      await using parent = await makeTempDir("revision-store");
+      const directory = join(parent.path, "store");
+      const { message, snapshot } = await receiveEtcdSnapshot(directory, bodyOf(database, sent), deps);
+      expect(message.snapshot.metadata).toEqual(sent.snapshot.metadata);
+      await snapshot.install();
+      const store = await openIn(directory);
+      const view = await store.openView();
+      const chunks: Uint8Array[] = [];
+      for await (const chunk of (await openEtcdSnapshot(message, view)).chunks()) chunks.push(chunk);
+      const [, ...pages] = chunks;
+      const written = Buffer.concat(pages);
+      expect(readDatabase(written)).toEqual(readDatabase(database));
+      await expectReadable(release, written, database, directory);
+      await view.close();
+      await store.close();
     });
   }
 });

@@ -35,7 +35,7 @@ describe("a backup of an etcd cluster", () => {
       const etcd = await find();
       if ("missing" in etcd) throw new Error(etcd.missing);
       const old = await ProcessCluster.start(etcd, { count: 1 });
-      const target = await planCluster(3);
+      await using target = await planCluster(3);
       const file = join(target.directory.path, "backup.db");
       const client = connect({ endpoints: old.endpoints });
       const running = [];
@@ -81,7 +81,6 @@ describe("a backup of an etcd cluster", () => {
         await client.close();
         await Promise.all(running.map((member) => member.process.kill()));
         await old.destroy();
-        await target.directory.remove();
       }
     });
   }

@@ -2,14 +2,15 @@
 import { createHash } from "node:crypto";
 import { cp, mkdir, readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { silentLogger } from "../../../src/base/logger.js";
 import { revisionKeyMemory, writeRevisionKey } from "../../../src/core/mvcc/revision-key.js";
 import { prepareDataDir } from "../../../src/server/data-dir/data-dir.js";
 import { restoreMember } from "../../../src/server/data-dir/restore-member.js";
 import { EtcdFile } from "../../../src/storage/etcd/etcd-file.js";
 import { run } from "../../support/fakes/fake-host.js";
-import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
+import { makeTempDir } from "../../support/temp-dir.js";
+import { tempDirForAllTests } from "../../support/vitest/fixtures.js";
 import { type Buckets, writeDatabase } from "./database-file.js";
 
 function revision(main: number): string {
@@ -26,11 +27,7 @@ function withSha256(database: Uint8Array): Buffer {
   return Buffer.concat([database, createHash("sha256").update(database).digest()]);
 }
 
-let directory: TempDir;
-beforeAll(async () => {
-  directory = await makeTempDir("refusals");
-});
-afterAll(() => directory.remove());
+const directory = tempDirForAllTests("refusals");
 
 /** Runs a command on a file with this content. Returns its exit code and last line on standard error. */
 async function on(content: Uint8Array, command: string, ...flags: readonly string[]): Promise<string> {

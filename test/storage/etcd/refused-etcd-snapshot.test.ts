@@ -7,7 +7,8 @@ import { encodeMessage } from "../../../src/core/raft/message-codec.js";
 import { emptyConfState } from "../../../src/core/raft/types.js";
 import { encodeUint64 } from "../../../src/storage/etcd/etcd-schema.js";
 import { receiveEtcdSnapshot } from "../../../src/storage/etcd/receive-etcd-snapshot.js";
-import { deps, withDirectory } from "../../support/store-fixture.js";
+import { deps } from "../../support/store-fixture.js";
+import { storePath } from "../store-path.js";
 import { writeDatabase } from "./database-file.js";
 
 const latin1 = (bytes: Uint8Array): string => Buffer.from(bytes).toString("latin1");
@@ -35,19 +36,18 @@ function snapshotAt(index: number): Message {
 /** Returns the error, or "taken". Throws if a refused snapshot leaves files. */
 async function resultOf(body: Buffer, broken?: Error): Promise<string> {
   let result = "taken";
-  await withDirectory(async (directory) => {
-    async function* chunks(): AsyncGenerator<Uint8Array> {
-      for (let at = 0; at < body.length; at += 1_000) yield body.subarray(at, at + 1_000);
-      if (broken !== undefined) throw broken;
-    }
-    await mkdir(directory);
-    try {
-      await (await receiveEtcdSnapshot(directory, chunks(), deps)).snapshot.discard();
-    } catch (error) {
-      result = (error as Error).message;
-    }
-    expect(await readdir(directory)).toEqual([]);
-  });
+  const directory = await storePath();
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    for (let at = 0; at < body.length; at += 1_000) yield body.subarray(at, at + 1_000);
+    if (broken !== undefined) throw broken;
+  }
+  await mkdir(directory);
+  try {
+    await (await receiveEtcdSnapshot(directory, chunks(), deps)).snapshot.discard();
+  } catch (error) {
+    result = (error as Error).message;
+  }
+  expect(await readdir(directory)).toEqual([]);
   return result;
 }
 

@@ -23,7 +23,7 @@ describe("a backup of a quorate cluster", () => {
     if ("missing" in etcd) throw new Error(etcd.missing);
     const etcdutl = await goTool("etcdutl");
     const ours = await ProcessCluster.start(requireOurBinary(), { count: 1 });
-    const target = await planCluster(1);
+    await using target = await planCluster(1);
     const [member] = target.members;
     const here = target.directory.path;
     const client = connect({ endpoints: ours.endpoints });
@@ -44,23 +44,18 @@ describe("a backup of a quorate cluster", () => {
       const cluster = ["--initial-cluster", `${member!.name}=${peer}`, "--initial-advertise-peer-urls", peer];
       const file = join(here, `${before.revision}.db`);
       await run(etcdutl, ["snapshot", "restore", file, ...place, ...cluster], here);
-      const running = startMember(etcd, member!, { members: target.members, extraArgs: [] });
-      try {
-        await running.healthy();
-        expect(await contentOf(moved)).toEqual(before);
-        await expectUsers(clientEndpoint(member!));
-        // etcd changes pages that we wrote.
-        await moved.kv.delete("", { prefix: true });
-        await moved.kv.compact(before.revision + 1n, { physical: true });
-        expect((await moved.kv.get("", { prefix: true })).count).toBe(0n);
-      } finally {
-        await running.process.kill();
-      }
+      await using running = startMember(etcd, member!, { members: target.members, extraArgs: [] });
+      await running.healthy();
+      expect(await contentOf(moved)).toEqual(before);
+      await expectUsers(clientEndpoint(member!));
+      // etcd changes pages that we wrote.
+      await moved.kv.delete("", { prefix: true });
+      await moved.kv.compact(before.revision + 1n, { physical: true });
+      expect((await moved.kv.get("", { prefix: true })).count).toBe(0n);
     } finally {
       await client.close();
       await moved.close();
       await ours.destroy();
-      await target.directory.remove();
     }
   });
 });

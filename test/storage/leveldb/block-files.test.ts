@@ -7,9 +7,10 @@ import { limits } from "../../../src/base/limits.js";
 import { BlockDirectory } from "../../../src/storage/leveldb/blocks/block-directory.js";
 import type { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
 import { MemoryOrderedStore } from "../../support/fakes/memory-ordered-store.js";
-import { bytesOf, fill, openIn, openOn, reclaimAll, withDirectory } from "../../support/store-fixture.js";
+import { bytesOf, fill, openIn, openOn, reclaimAll } from "../../support/store-fixture.js";
 import { storedRecords } from "../../support/stored-records.js";
 import { changeLimits, restoreLimits } from "../../support/vitest/changed-limits.js";
+import { storePath } from "../store-path.js";
 
 afterEach(restoreLimits);
 
@@ -60,56 +61,53 @@ describe("a large value", () => {
   });
 
   it("of an earlier version, inside LevelDB, is read as before and moves to a file after a compaction", async () => {
-    await withDirectory(async (directory) => {
-      changeLimits({ blockInFileBytesMin: Number.POSITIVE_INFINITY });
-      const earlier = await openIn(directory);
-      await fill(earlier, 2, 100, 20_000);
-      await earlier.close();
-      const files = () => readdir(join(directory, "db-1", "blocks")).catch(() => []);
-      expect(await files()).toEqual([]);
+    const directory = await storePath();
+    changeLimits({ blockInFileBytesMin: Number.POSITIVE_INFINITY });
+    const earlier = await openIn(directory);
+    await fill(earlier, 2, 100, 20_000);
+    await earlier.close();
+    const files = () => readdir(join(directory, "db-1", "blocks")).catch(() => []);
+    expect(await files()).toEqual([]);
 
-      restoreLimits();
-      const store = await openIn(directory);
-      await expectRevisions(store, counted(2, 100), 20_000);
-      await store.compact(100, ({ main }) => main % 2 === 0);
-      await reclaimAll(store);
-      expect(await files()).toEqual(["1.blocks"]);
-      await store.close();
-      const again = await openIn(directory);
-      await expectRevisions(
-        again,
-        counted(2, 100).filter((main) => main % 2 === 0),
-        20_000,
-      );
-      await again.close();
-    });
+    restoreLimits();
+    const store = await openIn(directory);
+    await expectRevisions(store, counted(2, 100), 20_000);
+    await store.compact(100, ({ main }) => main % 2 === 0);
+    await reclaimAll(store);
+    expect(await files()).toEqual(["1.blocks"]);
+    await store.close();
+    const again = await openIn(directory);
+    await expectRevisions(
+      again,
+      counted(2, 100).filter((main) => main % 2 === 0),
+      20_000,
+    );
+    await again.close();
   });
 });
 
 it("of which a write failed takes no more of a full disk than before", async () => {
-  await withDirectory(async (directory) => {
-    const disk = new BlockDirectory(directory, () => false);
-    await disk.append([{ file: 1, offset: 0, parts: [new Uint8Array(100)] }]);
-    // The system takes the first 1,024 parts, and Node.js refuses the last one.
-    const parts = [...Array.from({ length: 1_024 }, () => new Uint8Array(10)), { length: 1 } as Uint8Array];
-    await expect(disk.append([{ file: 1, offset: 100, parts }])).rejects.toThrow();
-    expect(await disk.list()).toEqual([{ file: 1, sizeBytes: 100 }]);
-    await disk.close();
-  });
+  const directory = await storePath();
+  const disk = new BlockDirectory(directory, () => false);
+  await disk.append([{ file: 1, offset: 0, parts: [new Uint8Array(100)] }]);
+  // The system takes the first 1,024 parts, and Node.js refuses the last one.
+  const parts = [...Array.from({ length: 1_024 }, () => new Uint8Array(10)), { length: 1 } as Uint8Array];
+  await expect(disk.append([{ file: 1, offset: 100, parts }])).rejects.toThrow();
+  expect(await disk.list()).toEqual([{ file: 1, sizeBytes: 100 }]);
+  await disk.close();
 });
 
 it("can be read from more files than a process may open", async () => {
-  await withDirectory(async (directory) => {
-    const disk = new BlockDirectory(directory, () => false, false);
-    const files = counted(1, 1_100);
-    for (const file of files) await disk.append([{ file, offset: 0, parts: [bytesOf(file, 0, 100)] }]);
-    const opened = (await readdir("/proc/self/fd").catch(() => [])).length;
-    expect(opened).toBeLessThan(files.length);
-    const read = await Promise.all(files.map((file) => disk.read(file, 0, Buffer.alloc(100))));
-    expect(read).toEqual(files.map((file) => bytesOf(file, 0, 100)));
-    await disk.close();
-    expect((await disk.list()).map(({ sizeBytes }) => sizeBytes)).toEqual(files.map(() => 100));
-  });
+  const directory = await storePath();
+  const disk = new BlockDirectory(directory, () => false, false);
+  const files = counted(1, 1_100);
+  for (const file of files) await disk.append([{ file, offset: 0, parts: [bytesOf(file, 0, 100)] }]);
+  const opened = (await readdir("/proc/self/fd").catch(() => [])).length;
+  expect(opened).toBeLessThan(files.length);
+  const read = await Promise.all(files.map((file) => disk.read(file, 0, Buffer.alloc(100))));
+  expect(read).toEqual(files.map((file) => bytesOf(file, 0, 100)));
+  await disk.close();
+  expect((await disk.list()).map(({ sizeBytes }) => sizeBytes)).toEqual(files.map(() => 100));
 });
 
 describe("a file of blocks", () => {

@@ -7,47 +7,46 @@ import { expect, onTestFinished, test } from "vitest";
 import { poolThreads } from "../../../src/base/async/thread-pool.js";
 import { limits } from "../../../src/base/limits.js";
 import { FileReads } from "../../../src/storage/leveldb/reads/file-reads.js";
-import { withDirectory } from "../../support/store-fixture.js";
+import { storePath } from "../store-path.js";
 
 const content = randomBytes(500_000);
 
 /** Runs `use` once the reader thread takes reads. `readAll` also counts the jobs that the event loop has given to the thread pool. */
-function withThread(
+async function withThread(
   use: (
     readAll: (parts: readonly (readonly [offset: number, length: number])[]) => Promise<number>,
     reads: FileReads,
     descriptors: { readonly file: number; readonly directory: number },
   ) => Promise<void>,
 ): Promise<void> {
-  return withDirectory(async (path) => {
-    await mkdir(path);
-    await writeFile(join(path, "file"), content);
-    const [file, directory] = [await open(join(path, "file")), await open(path)];
-    const reads = new FileReads();
-    let jobs = 0;
-    const hook = createHook({
-      init: (_id, type) => {
-        if (type === "FSREQCALLBACK") jobs++;
-      },
-    }).enable();
-    const readAll: Parameters<typeof use>[0] = async (parts) => {
-      jobs = 0;
-      const reading = parts.map(async ([offset, length]) => {
-        const target = Buffer.alloc(length);
-        const read = target.subarray(0, await reads.read(file.fd, offset, target));
-        expect(read.equals(content.subarray(offset, offset + length))).toBe(true);
-      });
-      await Promise.all(reading);
-      return jobs;
-    };
-    try {
-      await expect.poll(() => readAll(partsOf(limits.readsAtOnceMax))).toBe(1);
-      await use(readAll, reads, { file: file.fd, directory: directory.fd });
-    } finally {
-      hook.disable();
-      await Promise.all([reads.close(), file.close(), directory.close()]);
-    }
-  });
+  const path = await storePath();
+  await mkdir(path);
+  await writeFile(join(path, "file"), content);
+  const [file, directory] = [await open(join(path, "file")), await open(path)];
+  const reads = new FileReads();
+  let jobs = 0;
+  const hook = createHook({
+    init: (_id, type) => {
+      if (type === "FSREQCALLBACK") jobs++;
+    },
+  }).enable();
+  const readAll: Parameters<typeof use>[0] = async (parts) => {
+    jobs = 0;
+    const reading = parts.map(async ([offset, length]) => {
+      const target = Buffer.alloc(length);
+      const read = target.subarray(0, await reads.read(file.fd, offset, target));
+      expect(read.equals(content.subarray(offset, offset + length))).toBe(true);
+    });
+    await Promise.all(reading);
+    return jobs;
+  };
+  try {
+    await expect.poll(() => readAll(partsOf(limits.readsAtOnceMax))).toBe(1);
+    await use(readAll, reads, { file: file.fd, directory: directory.fd });
+  } finally {
+    hook.disable();
+    await Promise.all([reads.close(), file.close(), directory.close()]);
+  }
 }
 
 const partsOf = (count: number) => Array.from({ length: count }, (_, at) => [at * 997, 10_000 + at] as const);

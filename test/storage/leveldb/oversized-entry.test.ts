@@ -7,8 +7,9 @@ import type { RevisionStore } from "../../../src/core/ports/revision-store.js";
 import { del, freshStore, MemoryLeases, put } from "../../support/fakes/mvcc.js";
 import { StoreAtOnce } from "../../support/fakes/store-at-once.js";
 import { testMemory } from "../../support/fakes/test-memory.js";
-import { openIn, withDirectory } from "../../support/store-fixture.js";
+import { openIn } from "../../support/store-fixture.js";
 import { changeLimits, restoreLimits } from "../../support/vitest/changed-limits.js";
+import { storePath } from "../store-path.js";
 
 const kib = 1024;
 
@@ -71,41 +72,39 @@ test.each<[string, Write, Write]>([
     const model = freshStore();
     for (const run of [fill, write]) run(model.store);
     const expected = model.log.records.map(textOf);
-    await withDirectory(async (directory) => {
-      const log = await openIn(directory);
-      const store = new StoreAtOnce({ log, leases: new MemoryLeases() });
-      fill(store);
-      log.seal({ index: 1, term: 1 });
-      await log.flush();
-      changeLimits({ pendingRevisionBytesMax: 128 * kib, storeBatchBytesMax: 128 * kib });
-      const peakBytes = peakOfPool();
-      write(store);
-      expect(log.pendingBytes).toBeGreaterThan(2_000 * kib);
-      expect(recordsOf(log)).toEqual(expected);
-      log.seal({ index: 2, term: 1 });
-      await log.flush();
-      expect(peakBytes()).toBeLessThan(512 * kib);
-      expect(recordsOf(log)).toEqual(expected);
-      await log.close();
-      const reopened = await openIn(directory);
-      expect(recordsOf(reopened)).toEqual(expected);
-      await reopened.close();
-    });
+    const directory = await storePath();
+    const log = await openIn(directory);
+    const store = new StoreAtOnce({ log, leases: new MemoryLeases() });
+    fill(store);
+    log.seal({ index: 1, term: 1 });
+    await log.flush();
+    changeLimits({ pendingRevisionBytesMax: 128 * kib, storeBatchBytesMax: 128 * kib });
+    const peakBytes = peakOfPool();
+    write(store);
+    expect(log.pendingBytes).toBeGreaterThan(2_000 * kib);
+    expect(recordsOf(log)).toEqual(expected);
+    log.seal({ index: 2, term: 1 });
+    await log.flush();
+    expect(peakBytes()).toBeLessThan(512 * kib);
+    expect(recordsOf(log)).toEqual(expected);
+    await log.close();
+    const reopened = await openIn(directory);
+    expect(recordsOf(reopened)).toEqual(expected);
+    await reopened.close();
   },
 );
 
 test("a waiting put keeps its value when a compaction drops the revision that first had it", async () => {
-  await withDirectory(async (directory) => {
-    const log = await openIn(directory);
-    const store = new StoreAtOnce({ log, leases: new MemoryLeases() });
-    changeLimits({ pendingRevisionBytesMax: 0 });
-    store.put(put("key", "value"));
-    store.put(put("key", "", { ignoreValue: true }));
-    log.seal({ index: 1, term: 1 });
-    store.put(put("key", "", { ignoreValue: true }));
-    await log.flush();
-    await log.compact(3, ({ main }) => main === 3);
-    expect(bytesToLatin1(storedValue(log.read(4, 0)))).toBe("value");
-    await log.close();
-  });
+  const directory = await storePath();
+  const log = await openIn(directory);
+  const store = new StoreAtOnce({ log, leases: new MemoryLeases() });
+  changeLimits({ pendingRevisionBytesMax: 0 });
+  store.put(put("key", "value"));
+  store.put(put("key", "", { ignoreValue: true }));
+  log.seal({ index: 1, term: 1 });
+  store.put(put("key", "", { ignoreValue: true }));
+  await log.flush();
+  await log.compact(3, ({ main }) => main === 3);
+  expect(bytesToLatin1(storedValue(log.read(4, 0)))).toBe("value");
+  await log.close();
 });

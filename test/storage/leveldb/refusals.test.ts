@@ -11,8 +11,9 @@ import { openFailure, useFailure } from "../../../src/storage/leveldb/level/leve
 import { openLevelStore } from "../../../src/storage/leveldb/level/level-store.js";
 import { ContentSummary, decodeMark, encodeMark } from "../../../src/storage/leveldb/mark.js";
 import { testMemory } from "../../support/fakes/test-memory.js";
-import { fill, openIn, withDirectory } from "../../support/store-fixture.js";
+import { fill, openIn } from "../../support/store-fixture.js";
 import { storedRecords } from "../../support/stored-records.js";
+import { storePath } from "../store-path.js";
 
 const count = 200;
 
@@ -21,13 +22,12 @@ async function withStore(
   { inTables }: { readonly inTables: boolean },
   use: (directory: string, database: string) => Promise<void>,
 ): Promise<void> {
-  await withDirectory(async (directory) => {
-    const store = await openIn(directory);
-    await fill(store, 2, count + 1, 1_000);
-    if (inTables) await store.defragment();
-    await store.close();
-    await use(directory, join(directory, "db-1"));
-  });
+  const directory = await storePath();
+  const store = await openIn(directory);
+  await fill(store, 2, count + 1, 1_000);
+  if (inTables) await store.defragment();
+  await store.close();
+  await use(directory, join(directory, "db-1"));
 }
 
 async function expectWhole(directory: string): Promise<void> {
@@ -91,17 +91,16 @@ describe("a store", () => {
 
 describe("a compaction of LevelDB that fails", () => {
   it("is reported, although LevelDB does not report it", async () => {
-    await withDirectory(async (directory) => {
-      await mkdir(directory);
-      const ordered = await openLevelStore(directory, { create: true, shares: testMemory.shares });
-      await ordered.batch([{ key: Uint8Array.of(1), value: new Uint8Array(9) }]);
-      for (let number = 4; number < 12; number++)
-        await mkdir(join(directory, `${String(number).padStart(6, "0")}.ldb`));
-      await expect(ordered.reclaim({ from: Uint8Array.of(0), to: Uint8Array.of(9) })).rejects.toThrow(
-        /Is a directory.*keep the data/,
-      );
-      await ordered.close();
-    });
+    const directory = await storePath();
+    await mkdir(directory);
+    const ordered = await openLevelStore(directory, { create: true, shares: testMemory.shares });
+    await ordered.batch([{ key: Uint8Array.of(1), value: new Uint8Array(9) }]);
+    for (let number = 4; number < 12; number++)
+      await mkdir(join(directory, `${String(number).padStart(6, "0")}.ldb`));
+    await expect(ordered.reclaim({ from: Uint8Array.of(0), to: Uint8Array.of(9) })).rejects.toThrow(
+      /Is a directory.*keep the data/,
+    );
+    await ordered.close();
   });
 });
 

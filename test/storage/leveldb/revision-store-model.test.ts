@@ -11,9 +11,10 @@ import type { OrderedStore } from "../../../src/storage/leveldb/level/ordered-st
 import type { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
 import { MemoryOrderedStore } from "../../support/fakes/memory-ordered-store.js";
 import { testMemory } from "../../support/fakes/test-memory.js";
-import { bytesOf, openOn, reclaimAll, withDirectory } from "../../support/store-fixture.js";
+import { bytesOf, openOn, reclaimAll } from "../../support/store-fixture.js";
 import { storedRecords } from "../../support/stored-records.js";
 import { runs } from "../../support/vitest/runs.js";
+import { storePath } from "../store-path.js";
 
 type Step =
   | {
@@ -220,12 +221,11 @@ describe("any history of the revision store", () => {
     const property = fc.asyncProperty(
       fc.array(step, { minLength: 10, maxLength: 30, size: "max" }),
       async (steps) => {
-        await withDirectory((directory) =>
-          follow(
-            () => openLevelStore(directory, { create: true, shares: testMemory.shares }),
-            steps,
-            100_000,
-          ),
+        const directory = await storePath();
+        await follow(
+          () => openLevelStore(directory, { create: true, shares: testMemory.shares }),
+          steps,
+          100_000,
         );
       },
     );

@@ -8,7 +8,7 @@ import { failpoints } from "../../../src/base/etcd/failpoint.js";
 import { silentLogger } from "../../../src/base/logger.js";
 import { createWal, openWal } from "../../../src/storage/wal/open.js";
 import { SegmentFile } from "../../../src/storage/wal/segment-file.js";
-import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
+import { tempDirForEachTest } from "../../support/vitest/fixtures.js";
 import { entry, metadata } from "./memory-log.js";
 
 const { writevSync } = fs;
@@ -16,7 +16,6 @@ const { write } = SegmentFile.prototype;
 const segmentBytes = 8_192;
 const noSpace = () => Object.assign(new Error("ENOSPC: no space left on device, write"), { code: "ENOSPC" });
 
-let parent: TempDir;
 let isFull: boolean;
 /** Calls for space; each frees it if `reserves` are left. */
 let calls: number;
@@ -34,8 +33,8 @@ const deps = {
   },
 };
 
-beforeEach(async () => {
-  parent = await makeTempDir("full-log");
+const parent = tempDirForEachTest("full-log");
+beforeEach(() => {
   [isFull, calls, reserves] = [false, 0, 0];
   fs.writevSync = ((...args: Parameters<typeof writevSync>) => {
     if (isFull) throw noSpace();
@@ -47,12 +46,11 @@ beforeEach(async () => {
   };
   syncBuiltinESMExports();
 });
-afterEach(async () => {
+afterEach(() => {
   failpoints.walBeforeSync = undefined;
   fs.writevSync = writevSync;
   SegmentFile.prototype.write = write;
   syncBuiltinESMExports();
-  await parent.remove();
 });
 
 const put = (index: number) => [{ entries: [entry(1, index)] }];

@@ -13,7 +13,7 @@ async function syncsEachWrite(descriptor: number): Promise<boolean> {
 }
 
 test.runIf(process.platform === "linux")("the kernel syncs a durable write, and no other", async () => {
-  const directory = await makeTempDir("segment-file");
+  await using directory = await makeTempDir("segment-file");
   const file = await SegmentFile.create(join(directory.path, "segment"), 4_096);
   using writeParts = vi.spyOn(parts, "writeParts");
   try {
@@ -23,6 +23,5 @@ test.runIf(process.platform === "linux")("the kernel syncs a durable write, and 
     expect(await Promise.all(descriptors.map(syncsEachWrite))).toEqual([true, false]);
   } finally {
     await file.close();
-    await directory.remove();
   }
 });

@@ -2,7 +2,8 @@
  * Loopback ports for servers under test. A process claims them in blocks, by listening on the first port of a block until it ends. So no
  * other test is given a port while its server is down, also none of another run on this machine.
  */
-import { createServer, type Server } from "node:net";
+import { once } from "node:events";
+import { type AddressInfo, createServer, type Server } from "node:net";
 
 /**
  * All ports are below the range for outgoing connections (from 32768 on Linux). So no outgoing connection can take a
@@ -58,4 +59,10 @@ export async function freePortRow(count: number): Promise<number> {
     const row = (await claimBlock()).slice(0, count);
     if ((await Promise.all(row.map(isFree))).every(Boolean)) return row[0]!;
   }
+}
+
+/** Lets `server` listen on a loopback port that the system chooses. Returns the port. */
+export async function listenOnLoopback(server: Server): Promise<number> {
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return (server.address() as AddressInfo).port;
 }

@@ -1,11 +1,9 @@
-/** Other TLS stacks verify the certificates of `quorate setup`. If this fails, clients in that language cannot connect. */
-import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { createServer } from "node:tls";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { run } from "../../../support/fakes/fake-host.js";
+import { listenOnLoopback } from "../../../support/network/ports.js";
 import { runToEnd } from "../../../support/processes/child-process.js";
 import { makeTempDir } from "../../../support/temp-dir.js";
 import { longTest } from "../../../support/vitest/long-test.js";
@@ -66,8 +64,7 @@ async function expectHandshakes(program: string, script: string): Promise<void> 
       socket.on("error", () => {}).end(`hello ${socket.getPeerCertificate().subject.CN}`);
     });
     onTestFinished(() => void server.close());
-    await once(server.listen(0, "127.0.0.1"), "listening");
-    const { port } = server.address() as AddressInfo;
+    const port = await listenOnLoopback(server);
     const { stdout, stderr } = await runToEnd(program, [
       join(import.meta.dirname, script),
       directory,

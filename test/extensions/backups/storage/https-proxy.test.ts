@@ -4,13 +4,14 @@ import { once } from "node:events";
 import { mkdir, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { get } from "node:https";
-import { type AddressInfo, connect } from "node:net";
+import { connect } from "node:net";
 import { dirname, join } from "node:path";
 import { pipeline } from "node:stream";
 import { expect, onTestFinished, test } from "vitest";
 import { bypassesProxy, proxyAgent } from "../../../../src/extensions/backups/storage/s3/https-proxy.js";
 import { makeAuthority } from "../../../support/certificates/certificates.js";
 import { describeInOwnNetwork } from "../../../support/network/own-network.js";
+import { listenOnLoopback } from "../../../support/network/ports.js";
 import { type Handler, s3Error, startS3Proxy } from "../../../support/network/s3-proxy.js";
 import { withoutSharedFiles } from "../../../support/network/s3-servers.js";
 import { makeTempDir } from "../../../support/temp-dir.js";
@@ -52,7 +53,7 @@ async function startSite() {
     socket.write("HTTP/1.1 200 OK\r\n\r\n");
     pipeline(socket, connect(Number(new URL(server.endpoint).port), "127.0.0.1"), socket, () => {});
   });
-  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  const port = await listenOnLoopback(proxy);
   onTestFinished(async () => void (await Promise.all([proxy.close(), server.stop(), directory.remove()])));
   const saved = async (name: string, content: string | Buffer): Promise<string> => {
     const path = join(directory.path, name);
@@ -60,7 +61,7 @@ async function startSite() {
     await writeFile(path, content);
     return path;
   };
-  const address = `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  const address = `127.0.0.1:${port}`;
   const usual = {
     ...withoutSharedFiles,
     HOME: directory.path,
@@ -144,9 +145,9 @@ function testTunnels(): void {
 
   test("has an agent that gives up a silent tunnel", async () => {
     const proxy = createServer().on("connect", (_, socket) => socket.write("HTTP/1.1 200 OK\r\n\r\n"));
-    await once(proxy.listen(0, "127.0.0.1"), "listening");
+    const port = await listenOnLoopback(proxy);
     onTestFinished(() => void proxy.close());
-    const HTTPS_PROXY = `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+    const HTTPS_PROXY = `127.0.0.1:${port}`;
     const request = get("https://s3.test", { agent: proxyAgent({ HTTPS_PROXY }, { timeout: 500 }) });
     await expect(once(request, "response")).rejects.toThrow(/^HTTPS_PROXY opened no tunnel.* timed out$/);
   });

@@ -6,7 +6,7 @@ import { isMistyped } from "../../../../src/extensions/backups/storage/object-st
 import { openArchive } from "../../../../src/extensions/backups/storage/open-archive.js";
 import { largeDisk } from "../../../../src/extensions/backups/storage/thread/large-disk.js";
 import { makeAgeKey } from "../../../support/certificates/age-keys.js";
-import { makeTempDir } from "../../../support/temp-dir.js";
+import { tempPathForTest } from "../../../support/vitest/fixtures.js";
 
 test("a mistyped URL is told from a directory", () => {
   const mistyped = [
@@ -25,8 +25,7 @@ test("a mistyped URL is told from a directory", () => {
 });
 
 test("the event loop never sees the segments of other backups in an encrypted directory", async () => {
-  const { path, remove } = await makeTempDir("locations");
-  onTestFinished(remove);
+  const path = await tempPathForTest("locations");
   using archive = await openArchive(join(path, "backups"), await makeAgeKey(path, "key"));
   await expect(archive.store.list()).rejects.toMatchObject({ code: "ENOENT", path: archive.location });
   await mkdir(archive.location);

@@ -1,6 +1,6 @@
 import { EventEmitter, once } from "node:events";
 import { createServer, type IncomingMessage, type Server } from "node:http";
-import { type AddressInfo, connect } from "node:net";
+import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { Later } from "../../../../src/base/async/later.js";
@@ -29,6 +29,7 @@ import { createGateway } from "../../../../src/net/api/json/gateway.js";
 import { messagesOf } from "../../../../src/net/api/json/messages.js";
 import { jsonLines, openPost, postJson } from "../../../support/clients/http-post.js";
 import { testMemory } from "../../../support/fakes/test-memory.js";
+import { listenOnLoopback } from "../../../support/network/ports.js";
 import { everyJsonPath } from "../every-method.js";
 
 const receiveBytesMax = 100;
@@ -51,8 +52,8 @@ async function serve(...methods: readonly RpcMethod[]): Promise<string> {
   });
   const opened = createServer(gateway);
   server = opened;
-  await new Promise<void>((resolve) => opened.listen({ host: "127.0.0.1", port: 0 }, resolve));
-  return `http://127.0.0.1:${(opened.address() as AddressInfo).port}/v3`;
+  const port = await listenOnLoopback(opened);
+  return `http://127.0.0.1:${port}/v3`;
 }
 
 function put(handle: (request: PutRequest, call: CallContext) => Promise<PutResponse>): RpcMethod {

@@ -6,6 +6,7 @@ import { RawClient, until } from "../../../support/clients/raw-client.js";
 import { ProcessCluster } from "../../../support/processes/process-cluster.js";
 import { ourBinary, type ServerBinary } from "../../../support/processes/server-binary.js";
 import { pinnedEtcdBinary } from "../../../support/tools/go-tools.js";
+import { forAllTests } from "../../../support/vitest/fixtures.js";
 
 const unknown = 2;
 
@@ -82,18 +83,16 @@ const targets: readonly (readonly [name: string, binary: ServerBinary | undefine
 
 describe.each(targets)("on %s", (name, binary, count) => {
   describe.skipIf(binary === undefined)(binary === undefined ? "skipped: it is not there" : name, () => {
-    let cluster: ProcessCluster;
     let recipes: Recipes[];
     let nextLease = 100n;
 
+    const cluster = forAllTests(() => ProcessCluster.start(binary!, { count }), "destroy");
     beforeAll(async () => {
-      cluster = await ProcessCluster.start(binary!, { count });
       const clients = await Promise.all(cluster.endpoints.map((endpoint) => RawClient.connect(endpoint)));
       recipes = clients.map((client) => new Recipes(client));
     });
-    afterAll(async () => {
+    afterAll(() => {
       for (const { client } of recipes ?? []) client.close();
-      await cluster?.destroy();
     });
 
     /** Any member can serve any call, and each test calls all members. */

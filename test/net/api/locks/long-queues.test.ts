@@ -1,28 +1,19 @@
 /** If these fail, a change during the listing of a long queue gives a lock to two clients, or leaves one waiting for ever. */
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from "vitest";
-import type { QuorateClient } from "../../../../src/client/index.js";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { admissionFigures } from "../../../../src/core/admission/figures.js";
-import { startServer, type TestServer } from "../../../../src/embedded/test-server.js";
+import { startServer } from "../../../../src/embedded/test-server.js";
 import { LeaderRequest, LeaderResponse } from "../../../../src/gen/election.js";
 import { LockRequest, LockResponse } from "../../../../src/gen/lock.js";
 import { processLoop } from "../../../../src/loop/process-loop.js";
 import { LocalKeys } from "../../../../src/member/local-keys.js";
 import { RawClient } from "../../../support/clients/raw-client.js";
+import { forAllTests } from "../../../support/vitest/fixtures.js";
 
 const name = Buffer.from("q");
-let server: TestServer;
-let client: QuorateClient;
-let raw: RawClient;
 
-beforeAll(async () => {
-  server = await startServer();
-  client = server.client();
-  raw = await RawClient.connect(new URL(server.endpoint).host);
-});
-afterAll(async () => {
-  raw.close();
-  await server.stop();
-});
+const server = forAllTests(startServer, "stop");
+const client = forAllTests(() => server.client());
+const raw = forAllTests(() => RawClient.connect(new URL(server.endpoint).host), "close");
 beforeEach(async () => {
   await server.reset();
   await raw.grant(7n, 600);

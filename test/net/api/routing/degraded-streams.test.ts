@@ -4,6 +4,7 @@ import { type ServerFlags, startCluster, type TestMember } from "../../../../src
 import * as pb from "../../../../src/gen/etcdserver.js";
 import type { CallMetadata } from "../../../../src/http2/client/client.js";
 import { noConnection, type RpcStatus, StatusCode } from "../../../../src/http2/rpc.js";
+import { enableRoot } from "../../../support/clients/enable-auth.js";
 import { postJson } from "../../../support/clients/http-post.js";
 import { openChannel } from "../../../support/clients/open-channel.js";
 import { RawClient, type WatchSession } from "../../../support/clients/watch-session.js";
@@ -204,9 +205,7 @@ describe("a member that lags", () => {
     const { leader, sick, keepAlive, lag } = await start({ bcryptCost: 4 });
     const { auth, leases } = leader.client();
     const { ID } = await leases.grant(60);
-    await auth.userAdd("root", { password: "pw" });
-    await auth.userGrantRole("root", "root");
-    await auth.enable();
+    await enableRoot(auth, "pw");
     lag();
     vi.spyOn(serverOf(sick).member.access.sessions, "use").mockReturnValue(undefined);
     const { body } = await postJson(`${sick.endpoint}/v3/auth/authenticate`, {

@@ -11,6 +11,7 @@ import type { CallMetadata } from "../../../../src/http2/client/client.js";
 import { ReadTurns } from "../../../../src/http2/connection/read-turns.js";
 import { noConnection, type RpcStatus, StatusCode } from "../../../../src/http2/rpc.js";
 import { forwardedPath } from "../../../../src/net/api/routing/forwarded.js";
+import { enableRoot } from "../../../support/clients/enable-auth.js";
 import { httpGet } from "../../../support/clients/http-get.js";
 import { postJson } from "../../../support/clients/http-post.js";
 import { openChannel } from "../../../support/clients/open-channel.js";
@@ -154,9 +155,7 @@ describe("a member that reaches a healthy one", () => {
   test("serves a call itself whose token has expired only at the other member", async () => {
     const { cluster, leader, sick, ids, lag, call } = await start({ bcryptCost: 4 });
     const { auth } = leader.client();
-    await auth.userAdd("root", { password: "pw" });
-    await auth.userGrantRole("root", "root");
-    await auth.enable();
+    await enableRoot(auth, "pw");
     const { body } = await postJson(`${leader.endpoint}/v3/auth/authenticate`, {
       name: "root",
       password: "pw",

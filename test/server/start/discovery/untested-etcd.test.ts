@@ -1,13 +1,11 @@
-/** A new release of etcd can write entries that this one does not know. Its members would then hold other data than ours. */
-import { once } from "node:events";
 import { createServer, type Server } from "node:http";
-import type { AddressInfo } from "node:net";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { silentLogger } from "../../../../src/base/logger.js";
 import { emptyDisk } from "../../../../src/core/start/disk.js";
 import { Bootstrap } from "../../../../src/server/start/discovery/bootstrap.js";
 import { connectTo } from "../../../net/peer/link-member.js";
 import { openRequest } from "../../../support/clients/open-request.js";
+import { listenOnLoopback } from "../../../support/network/ports.js";
 import { configOf } from "../../flags/loaded.js";
 
 const ownUrl = "http://127.0.0.1:1";
@@ -19,9 +17,9 @@ beforeEach(async () => {
     response.setHeader("X-Etcd-Cluster-ID", "c1");
     const members = `[{"id":1,"peerURLs":["${url}"],"name":"m1"},{"id":2,"peerURLs":["${ownUrl}"]}]`;
     response.end(request.url === "/members" ? members : '{"etcdserver":"3.8.0","etcdcluster":"3.7.0"}');
-  }).listen(0, "127.0.0.1");
-  await once(server, "listening");
-  url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  });
+  const port = await listenOnLoopback(server);
+  url = `http://127.0.0.1:${port}`;
 });
 afterEach(() => server.close());
 
