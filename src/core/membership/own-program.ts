@@ -2,6 +2,7 @@
 import type { MemberId } from "../../base/brand.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import { oldestFeatureVersion } from "../../base/etcd/version.js";
+import type { MemberRecord } from "./member-record.js";
 import type { Membership } from "./membership.js";
 
 /** The advice for a member that needs a rebuild. */
@@ -18,9 +19,14 @@ export function requireFeatureVersion(
   featureVersionOf: (member: MemberId) => number | undefined,
   what: string,
 ): void {
-  // A member below either of these gets no log.
-  if (featureVersion <= Math.max(oldestFeatureVersion, membership.featureVersion)) return;
-  const others = membership.members().filter(({ id }) => (featureVersionOf(id) ?? 0) < featureVersion);
+  // The log has it already, and no older member gets the log.
+  if (membership.featureVersion >= featureVersion) return;
+  // A voter that has not published its client URLs yet may run etcd.
+  const assumed = ({ isLearner, clientUrls }: MemberRecord): number =>
+    isLearner || clientUrls.length > 0 ? oldestFeatureVersion : 0;
+  const others = membership
+    .members()
+    .filter((member) => Math.max(featureVersionOf(member.id) ?? 0, assumed(member)) < featureVersion);
   if (others.length === 0) return;
   const names = others.map(({ name, id }) => name || id.toString(16)).join(", ");
   const text = `etcdserver: ${what} need a cluster in which all members run this release of quorate; update or start ${names}`;
