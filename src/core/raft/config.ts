@@ -26,11 +26,6 @@ export interface RaftConfig {
   readonly checkQuorum: boolean;
   /** A leader that was removed or became a learner steps down immediately. */
   readonly stepDownOnRemoval: boolean;
-  /**
-   * How a leader confirms linearizable reads. "safe": with a round of heartbeats. "leaseBased": with its lease, which
-   * relies on the clocks and requires `checkQuorum`. Raft thesis, section 6.4.
-   */
-  readonly readOnlyOption: "safe" | "leaseBased";
   /** Bytes of entries in one append message. Infinity: no limit. 0: one entry per message. */
   readonly appendMessageBytesMax: number;
   /** Bytes of committed entries that are handed out but not yet applied. */
@@ -52,8 +47,6 @@ export interface RaftConfig {
   readonly quietNotices: boolean;
   /** Among three voters, a follower commits what it and the leader have on disk (early-commit.ts). etcd-raft has no such rule. */
   readonly earlyCommit: boolean;
-  /** Append membership changes without a check. Only for an owner that checks and serialises them itself. */
-  readonly disableConfChangeValidation: boolean;
   /**
    * Called at a leader for each entry that a quorum has. After false, the entry and those after it are not committed until
    * `commitHeld`. Meanwhile the members can prepare it (`RaftLog.decided`), and reads do not wait for it.
@@ -86,9 +79,5 @@ export function checkConfig(config: RaftConfig): void {
   assert(
     config.shares.inflightBytesMax >= config.appendMessageBytesMax,
     "the window has room for at least one message",
-  );
-  assert(
-    config.readOnlyOption === "safe" || config.checkQuorum,
-    "reads by the leader's lease require checkQuorum",
   );
 }

@@ -103,7 +103,7 @@ export function handleHeartbeatResponse(
   if (progress.match < state.log.lastIndex() || progress.state === "probe") sendAppend(state, message.from);
   // What it has received makes room in the window, as an acknowledgement does.
   if (received !== undefined) while (trySendAppend(state, message.from, { ifEmpty: "skip" }));
-  if (state.config.readOnlyOption !== "safe" || message.context.length === 0) return;
+  if (message.context.length === 0) return;
   state.reads.acknowledge(message.from, message.context, message.durable);
   answerConfirmedReads(state);
 }

@@ -32,7 +32,7 @@ function checkConfChanges(state: RaftState, proposals: readonly Proposal[]): Pro
     for (const [at, proposal] of proposals.entries()) {
       const change = entryConfChange(proposal);
       const refusal = change && confChangeRefusal(state, toConfChangeV2(change));
-      if (refusal !== undefined && !state.config.disableConfChangeValidation) {
+      if (refusal !== undefined) {
         state.trace(() => `ignores a membership change: ${refusal}`);
         checked.push({ type: EntryType.Normal, data: emptyBytes });
       } else {

@@ -4,7 +4,6 @@
  * A read is answered as soon as a quorum has confirmed it. Its index may then include entries that were only announced (early-commit.ts)
  * to the other follower. If that follower reports later that it lacks them, the read is answered again, with a lower index.
  */
-import { unreachable } from "../../base/assert.js";
 import type { Index, MemberId } from "../../base/brand.js";
 import { noMember, type ReadIndexMessage } from "./message.js";
 import { jointVoteResult } from "./quorum.js";
@@ -50,23 +49,13 @@ export function releasePostponedReads(state: RaftState): void {
 }
 
 function confirmRead(state: RaftState, message: ReadIndexMessage): void {
-  const { readOnlyOption } = state.config;
-  switch (readOnlyOption) {
-    case "safe":
-      if (formsQuorumWithLeader(state, message.from)) {
-        answerConfirmed(state, state.reads.number(message, state.commitBound));
-        return;
-      }
-      if (!state.reads.add(message, state.commitBound)) return;
-      state.reads.acknowledge(state.id, state.reads.heartbeatContext());
-      broadcastHeartbeat(state);
-      return;
-    case "leaseBased":
-      answerRead(state, message, state.commitBound);
-      return;
-    default:
-      unreachable(readOnlyOption, "read option");
+  if (formsQuorumWithLeader(state, message.from)) {
+    answerConfirmed(state, state.reads.number(message, state.commitBound));
+    return;
   }
+  if (!state.reads.add(message, state.commitBound)) return;
+  state.reads.acknowledge(state.id, state.reads.heartbeatContext());
+  broadcastHeartbeat(state);
 }
 
 export function answerConfirmedReads(state: RaftState): void {

@@ -28,10 +28,6 @@ import type { Progress } from "./tracker/progress.js";
 import { becomeFollower } from "./transitions.js";
 import { type ConfState, EntryType } from "./types.js";
 
-export type { RaftConfig } from "./config.js";
-export type { Ready } from "./ready.js";
-export type { DropReason, ProposeOutcome, ReadState, Role, SoftState } from "./state.js";
-
 export type StepOutcome =
   | ProposeOutcome
   /** The message was ignored: a response from a non-member. */
@@ -143,10 +139,10 @@ export class RaftNode {
     if (state.role === "leader" && state.leadership.transferee !== noMember) sendTimeoutNow(state);
   }
 
-  /** Ends the leader's lease early, so that this follower can vote. Ignored when reads rely on that lease. */
+  /** Ends the leader's lease early, so that this follower can vote. */
   forgetLeader(): void {
     const { state } = this;
-    if (state.role !== "follower" || state.config.readOnlyOption === "leaseBased") return;
+    if (state.role !== "follower") return;
     state.trace(() => `forgets its leader at term ${state.term}`);
     state.leader = noMember;
   }

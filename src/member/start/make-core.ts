@@ -26,7 +26,6 @@ export function makeCore(
     preVote: options.preVote,
     checkQuorum: true,
     stepDownOnRemoval: true,
-    readOnlyOption: "safe",
     appendMessageBytesMax: limits.appendMessageBytesMax,
     committedBytesMax: limits.applyBatchBytesMax,
     shares,
@@ -35,7 +34,6 @@ export function makeCore(
     bindForwardedProposals: true,
     quietNotices: true,
     earlyCommit: true,
-    disableConfChangeValidation: false,
     random,
     trace: (text) => logger.info("raft", text),
   });

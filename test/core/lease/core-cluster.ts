@@ -95,7 +95,6 @@ export class TestMember {
       preVote: true,
       checkQuorum: true,
       stepDownOnRemoval: true,
-      readOnlyOption: "safe",
       appendMessageBytesMax: 1 << 20,
       committedBytesMax: 1 << 20,
       shares: testMemory.shares,
@@ -103,7 +102,6 @@ export class TestMember {
       bindForwardedProposals: true,
       quietNotices: true,
       earlyCommit: true,
-      disableConfChangeValidation: false,
       random: seededRandom(id),
       trace: undefined,
     });

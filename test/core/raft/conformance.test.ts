@@ -34,12 +34,15 @@ function runScript(path: string): void {
   }
 }
 
+/** The scripts of options that neither etcd nor we use: reads by the leader's lease, and unchecked membership changes. */
+const ofUnusedOptions = /(read_only_lease_based|confchange_disable_validation)\.txt$/;
+
 const folder = await findScripts();
 const scripts =
   folder === undefined
     ? []
     : readdirSync(folder, { recursive: true, encoding: "utf8" })
-        .filter((name) => name.endsWith(".txt"))
+        .filter((name) => name.endsWith(".txt") && !ofUnusedOptions.test(name))
         .sort();
 
 describe("etcd-raft's scripts", () => {

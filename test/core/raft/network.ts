@@ -4,10 +4,11 @@ import { emptyBytes, utf8Bytes } from "../../../src/base/bytes.js";
 import { seededRandom } from "../../../src/base/prng.js";
 import { ConfChangeTransition, type ConfChangeV2 } from "../../../src/core/raft/changes/conf-change.js";
 import { entryConfChange } from "../../../src/core/raft/codec.js";
+import type { RaftConfig } from "../../../src/core/raft/config.js";
 import { MemoryLog } from "../../../src/core/raft/log-store.js";
 import type { Message } from "../../../src/core/raft/message.js";
-import type { RaftConfig, ReadState } from "../../../src/core/raft/node.js";
 import { RaftNode } from "../../../src/core/raft/node.js";
+import type { ReadState } from "../../../src/core/raft/state.js";
 import type { ConfState, Entry, HardState, Snapshot } from "../../../src/core/raft/types.js";
 import { EntryType } from "../../../src/core/raft/types.js";
 import { testMemory } from "../../support/fakes/test-memory.js";
@@ -25,7 +26,6 @@ export const plainConfig: Omit<RaftConfig, "id" | "log"> = {
   preVote: false,
   checkQuorum: false,
   stepDownOnRemoval: false,
-  readOnlyOption: "safe",
   appendMessageBytesMax: Number.POSITIVE_INFINITY,
   committedBytesMax: Number.POSITIVE_INFINITY,
   shares: etcdShares,
@@ -33,7 +33,6 @@ export const plainConfig: Omit<RaftConfig, "id" | "log"> = {
   bindForwardedProposals: true,
   quietNotices: true,
   earlyCommit: false,
-  disableConfChangeValidation: false,
   random: seededRandom(1),
 };
 

@@ -4,7 +4,6 @@ import { emptyBytes, utf8Bytes } from "../../../src/base/bytes.js";
 import { limits } from "../../../src/base/limits.js";
 import type { Message } from "../../../src/core/raft/message.js";
 import { ReadQueue } from "../../../src/core/raft/read-queue.js";
-import type { Options } from "./network.js";
 import { confState, logOf, Network, network, Peer, text } from "./network.js";
 
 const contexts = (peer: Peer): string[] =>
@@ -195,35 +194,29 @@ describe("a read that a follower forwards", () => {
 
 describe("a new leader", () => {
   // Known bug (consensus): ReadIndex answered before the leader's first commit in its term.
-  it.each<Options>([{}, { readOnlyOption: "leaseBased", checkQuorum: true }])(
-    "answers reads only after the first commit of its term, when it knows all committed entries (%j)",
-    (options) => {
-      const cluster = network(3, options);
-      cluster.elect(1);
-      // The entry is committed on member 1. Member 2 has it, but does not know that it is committed.
-      cluster.passes = ({ to }) => to !== 3n;
-      cluster.propose(1, "written");
-      cluster.node(2).state.log.committed = 1;
-      cluster.passes = ({ type, to }) => to !== 1n && type !== "MsgApp";
-      for (const peer of cluster.peers.values()) peer.node.state.timer.electionElapsed = 10;
-      cluster.elect(2);
-      expect(cluster.roles()[1]).toBe("leader 2");
-      const committed = cluster.node(2).state.log.committed;
-      cluster.node(2).readIndex(utf8Bytes("own"));
-      cluster.node(3).state.leader = 2n;
-      cluster.node(3).readIndex(utf8Bytes("other"));
-      cluster.run();
-      expect([cluster.node(2).state.log.committed, cluster.peer(2).readStates.length]).toEqual([
-        committed,
-        0,
-      ]);
-      cluster.heal();
-      cluster.beat(2);
-      cluster.beat(2);
-      expect(contexts(cluster.peer(2))).toEqual(["own@3"]);
-      expect(contexts(cluster.peer(3))).toEqual(["other@3"]);
-    },
-  );
+  it("answers reads only after the first commit of its term, when it knows all committed entries", () => {
+    const cluster = network(3);
+    cluster.elect(1);
+    // The entry is committed on member 1. Member 2 has it, but does not know that it is committed.
+    cluster.passes = ({ to }) => to !== 3n;
+    cluster.propose(1, "written");
+    cluster.node(2).state.log.committed = 1;
+    cluster.passes = ({ type, to }) => to !== 1n && type !== "MsgApp";
+    for (const peer of cluster.peers.values()) peer.node.state.timer.electionElapsed = 10;
+    cluster.elect(2);
+    expect(cluster.roles()[1]).toBe("leader 2");
+    const committed = cluster.node(2).state.log.committed;
+    cluster.node(2).readIndex(utf8Bytes("own"));
+    cluster.node(3).state.leader = 2n;
+    cluster.node(3).readIndex(utf8Bytes("other"));
+    cluster.run();
+    expect([cluster.node(2).state.log.committed, cluster.peer(2).readStates.length]).toEqual([committed, 0]);
+    cluster.heal();
+    cluster.beat(2);
+    cluster.beat(2);
+    expect(contexts(cluster.peer(2))).toEqual(["own@3"]);
+    expect(contexts(cluster.peer(3))).toEqual(["other@3"]);
+  });
 });
 
 describe("lost reads", () => {
@@ -252,33 +245,6 @@ describe("lost reads", () => {
     const cluster = network(3);
     cluster.node(2).readIndex(utf8Bytes("r"));
     expect(cluster.peer(2).drain()).toEqual([]);
-  });
-});
-
-describe("reads by the leader's lease", () => {
-  const options: Options = { readOnlyOption: "leaseBased", checkQuorum: true };
-
-  it("are answered without a round of heartbeats, also on followers", () => {
-    const cluster = network(3, options);
-    cluster.elect(1);
-    cluster.propose(1, "a");
-    cluster.node(1).readIndex(utf8Bytes("r"));
-    expect(beats(cluster.peer(1).drain())).toEqual([]);
-    expect(contexts(cluster.peer(1))).toEqual(["r@2"]);
-    cluster.node(3).readIndex(utf8Bytes("q"));
-    cluster.run();
-    expect(contexts(cluster.peer(3))).toEqual(["q@2"]);
-  });
-
-  it("require checkQuorum", () => {
-    expect(() => network(1, { ...options, checkQuorum: false })).toThrow(/lease/);
-  });
-
-  it("make forgetLeader ineffective, because votes must wait for the lease", () => {
-    const cluster = network(3, options);
-    cluster.elect(1);
-    cluster.node(2).forgetLeader();
-    expect(cluster.node(2).state.leader).toBe(1n);
   });
 });
 

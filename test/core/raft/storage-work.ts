@@ -5,7 +5,8 @@
  */
 import type { Message } from "../../../src/core/raft/message.js";
 import { isLocalTarget } from "../../../src/core/raft/message.js";
-import type { RaftNode, Ready } from "../../../src/core/raft/node.js";
+import type { RaftNode } from "../../../src/core/raft/node.js";
+import type { Ready } from "../../../src/core/raft/ready.js";
 import type { Entry, HardState, Snapshot } from "../../../src/core/raft/types.js";
 
 export interface Work extends Ready {

@@ -5,7 +5,8 @@
 import type { Index, MemberId, Term } from "../../../src/base/brand.js";
 import { copyBytes, equalBytes } from "../../../src/base/bytes.js";
 import type { Message } from "../../../src/core/raft/message.js";
-import type { RaftNode, Role } from "../../../src/core/raft/node.js";
+import type { RaftNode } from "../../../src/core/raft/node.js";
+import type { Role } from "../../../src/core/raft/state.js";
 import { type ConfState, type Entry, EntryType } from "../../../src/core/raft/types.js";
 import type { EntryWatch, LogBook } from "../machine/log-book.js";
 import type { Coverage } from "./coverage.js";

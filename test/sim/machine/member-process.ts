@@ -15,7 +15,7 @@ import type { MemberBackups } from "../../../src/core/ports/backups.js";
 import { ampleRoom, type DiskHeadroom } from "../../../src/core/ports/disk-headroom.js";
 import type { LogAppend, RecoveredLog } from "../../../src/core/ports/durable-log.js";
 import type { RevisionStore } from "../../../src/core/ports/revision-store.js";
-import type { Role } from "../../../src/core/raft/node.js";
+import type { Role } from "../../../src/core/raft/state.js";
 import { assembleMember } from "../../../src/member/assemble.js";
 import {
   type MemberObserver,

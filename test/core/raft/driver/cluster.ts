@@ -3,6 +3,7 @@ import type { Index, MemberId } from "../../../../src/base/brand.js";
 import { concatBytes, emptyBytes } from "../../../../src/base/bytes.js";
 import { seededRandom } from "../../../../src/base/prng.js";
 import { entryConfChange } from "../../../../src/core/raft/codec.js";
+import type { RaftConfig } from "../../../../src/core/raft/config.js";
 import { MemoryLog } from "../../../../src/core/raft/log-store.js";
 import type {
   Message,
@@ -11,7 +12,7 @@ import type {
   StorageApplyMessage,
 } from "../../../../src/core/raft/message.js";
 import { isLocalTarget } from "../../../../src/core/raft/message.js";
-import type { RaftConfig, StepOutcome } from "../../../../src/core/raft/node.js";
+import type { StepOutcome } from "../../../../src/core/raft/node.js";
 import { RaftNode } from "../../../../src/core/raft/node.js";
 import type { Entry, HardState, Snapshot } from "../../../../src/core/raft/types.js";
 import { testMemory } from "../../../support/fakes/test-memory.js";
@@ -50,7 +51,6 @@ export const defaultConfig = {
   preVote: false,
   checkQuorum: false,
   stepDownOnRemoval: false,
-  readOnlyOption: "safe",
   appendMessageBytesMax: Number.POSITIVE_INFINITY,
   committedBytesMax: Number.POSITIVE_INFINITY,
   shares: etcdShares,
@@ -58,7 +58,6 @@ export const defaultConfig = {
   bindForwardedProposals: false,
   quietNotices: false,
   earlyCommit: false,
-  disableConfChangeValidation: false,
 } as const satisfies MemberConfig;
 
 export interface MemberConfig extends Omit<RaftConfig, "id" | "log" | "random"> {

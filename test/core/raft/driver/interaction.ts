@@ -201,15 +201,6 @@ function setOption(config: Mutable<MemberConfig>, key: string, value: string): v
     case "max-committed-size-per-ready":
       config.committedBytesMax = Number(value);
       return;
-    case "disable-conf-change-validation":
-      config.disableConfChangeValidation = value === "true";
-      return;
-    case "read-only":
-      if (value !== "safe" && value !== "lease-based") {
-        throw new ScriptError(`invalid read-only option "${value}"`);
-      }
-      config.readOnlyOption = value === "safe" ? "safe" : "leaseBased";
-      return;
     case "step-down-on-removal":
       config.stepDownOnRemoval = value === "true";
       return;
