@@ -9,7 +9,7 @@
  */
 import { type FileHandle, open } from "node:fs/promises";
 import { assert } from "../base/assert.js";
-import { allocateBytes } from "../base/bytes.js";
+import { allocateBytes, viewOf } from "../base/bytes.js";
 import { crc32c } from "../base/crc32c.js";
 import { ByteSource } from "./chunks.js";
 import { writeParts } from "./write-parts.js";
@@ -111,7 +111,7 @@ async function* partsOf(file: FileHandle, { from, to, path }: Range): AsyncGener
   const source = new ByteSource(chunksOf(file, from.at, to), damage);
   while (position.at < to) {
     const head = await source.take(headBytes);
-    const [length, checksum] = [uint32At(head, 0), uint32At(head, 4)];
+    const [length, checksum] = [viewOf(head).getUint32(0, true), viewOf(head).getUint32(4, true)];
     // Before memory is allocated for a length that is damaged.
     if (position.at + headBytes + length > to) throw damage();
     const content = await source.take(length);
@@ -136,7 +136,7 @@ async function* chunksOf(file: FileHandle, from: number, to: number): AsyncGener
 function headOf(part: Uint8Array, position: Position): readonly [head: Uint8Array, next: Position] {
   assert(part.length < 2 ** 32, "a part is shorter than 4 GiB");
   const head = allocateBytes(headBytes);
-  const view = new DataView(head.buffer, head.byteOffset);
+  const view = viewOf(head);
   view.setUint32(0, part.length, true);
   const next = positionAfter(position, head, part);
   view.setUint32(4, next.checksum, true);
@@ -146,8 +146,4 @@ function headOf(part: Uint8Array, position: Position): readonly [head: Uint8Arra
 function positionAfter({ at, checksum }: Position, head: Uint8Array, part: Uint8Array): Position {
   const withLength = crc32c(head, checksum, 0, 4);
   return { at: at + headBytes + part.length, checksum: crc32c(part, withLength) };
-}
-
-function uint32At(bytes: Uint8Array, at: number): number {
-  return new DataView(bytes.buffer, bytes.byteOffset).getUint32(at, true);
 }

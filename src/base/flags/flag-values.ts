@@ -1,5 +1,6 @@
 import { assert } from "../assert.js";
 import { GoValueError, parseBool, parseDurationMs, parseInteger } from "../go/values.js";
+import { clampedNumber } from "../protobuf/protowire.js";
 import type { FlagKind, FlagSpec } from "./flag-spec.js";
 
 /** The values of the declared flags. Each text is checked when it is set, so that the error can name its source. */
@@ -47,7 +48,7 @@ export class FlagValues {
 
   /** Like `int`, for a flag that does not distinguish values beyond 2^53. */
   number(name: string): number {
-    return safeNumber(this.int(name));
+    return clampedNumber(this.int(name));
   }
 
   durationMs(name: string): number {
@@ -57,7 +58,7 @@ export class FlagValues {
   /** Returns an integer, or a duration in milliseconds. 0 and less stand for the default, as they do in some flags of etcd. */
   positive(name: string): number {
     const value = this.get<bigint | number>(name, "int", "uint", "uint32", "duration");
-    return safeNumber(value > 0 ? value : (this.defaultOf(name) as bigint | number));
+    return clampedNumber(value > 0 ? value : (this.defaultOf(name) as bigint | number));
   }
 
   list(name: string): readonly string[] {
@@ -92,8 +93,4 @@ export class FlagValues {
     assert(kinds.includes(this.spec(name).kind), `flag ${name} has the kind ${kinds[0]}`);
     return (this.values.get(name) ?? this.defaultOf(name)) as Value;
   }
-}
-
-function safeNumber(value: bigint | number): number {
-  return Math.max(Number.MIN_SAFE_INTEGER, Math.min(Number(value), Number.MAX_SAFE_INTEGER));
 }

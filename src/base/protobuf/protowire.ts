@@ -200,7 +200,7 @@ export class ProtoReader {
  * A 64-bit field of a generated message as a number, clamped as `ProtoReader.int64` does. `Number(2^63 − 1)` is 2^63, which is
  * negative when it is encoded again.
  */
-export function clampedNumber(value: bigint): number {
+export function clampedNumber(value: bigint | number): number {
   return Math.max(Number.MIN_SAFE_INTEGER, Math.min(Number(value), Number.MAX_SAFE_INTEGER));
 }
 

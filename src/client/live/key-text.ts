@@ -4,6 +4,7 @@
  * then the program gets the same string.
  */
 import { bytesToLatin1, latin1ToBytes, utf8Bytes, utf8Text } from "../../base/bytes.js";
+import { strictText } from "../../base/text/readable-text.js";
 import { type BytesLike, toBytes } from "../bytes.js";
 
 const ascii = /^[\0-\x7f]*$/;
@@ -15,8 +16,6 @@ const otherBytes = /[\x80-\xff]/g;
 const escaped = /[\udc80-\udcff]/g;
 const escapedKey = /^[\0-\x7f\udc80-\udcff]*$/;
 const escapeOffset = 0xdc00;
-/** A decoder that throws if the bytes are not UTF-8. */
-const strictDecoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** The text of a key or value. In a value, bytes that are not UTF-8 become U+FFFD. */
 export function textOf(latin1: string): string {
@@ -25,10 +24,8 @@ export function textOf(latin1: string): string {
 
 export function nameOfKey(key: string): string {
   if (ascii.test(key)) return key;
-  try {
-    return strictDecoder.decode(latin1ToBytes(key));
-  } catch {}
-  return key.replace(otherBytes, (byte) => String.fromCharCode(escapeOffset + byte.charCodeAt(0)));
+  const escapeByte = (byte: string): string => String.fromCharCode(escapeOffset + byte.charCodeAt(0));
+  return strictText(latin1ToBytes(key)) ?? key.replace(otherBytes, escapeByte);
 }
 
 /** The opposite of `nameOfKey`. */

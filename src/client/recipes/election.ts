@@ -3,7 +3,7 @@
  * concurrency.Election.
  */
 
-import { equalBytes } from "../../base/bytes.js";
+import { bytesToLatin1, equalBytes } from "../../base/bytes.js";
 import { toBytes } from "../bytes.js";
 import { GrpcCode, unsentError } from "../errors.js";
 import {
@@ -157,13 +157,13 @@ async function* leadersOf(updates: AsyncIterable<Update>): AsyncGenerator<Leader
     const { header } = update;
     if (update.kind === "state") {
       const queue = update.kvs.toSorted((a, b) => Number(a.createRevision - b.createRevision));
-      candidates = new Map(queue.map((kv) => [textOf(kv), kv]));
+      candidates = new Map(queue.map((kv) => [bytesToLatin1(kv.key), kv]));
       if (queue[0] !== undefined) yield { header, kv: queue[0] };
       continue;
     }
     for (const [position, { type, kv }] of update.events.entries()) {
-      if (type === "delete") candidates.delete(textOf(kv));
-      else candidates.set(textOf(kv), kv);
+      if (type === "delete") candidates.delete(bytesToLatin1(kv.key));
+      else candidates.set(bytesToLatin1(kv.key), kv);
       const revision = kv.modRevision;
       // A transaction can delete the leader together with the next one.
       if (update.events[position + 1]?.kv.modRevision === revision) continue;
@@ -177,8 +177,4 @@ async function* leadersOf(updates: AsyncIterable<Update>): AsyncGenerator<Leader
 function isSameWrite(kv: KeyValue, other: KeyValue | undefined): boolean {
   if (kv.modRevision !== other?.modRevision) return false;
   return Buffer.compare(kv.key, other.key) === 0 && Buffer.compare(kv.value, other.value) === 0;
-}
-
-function textOf({ key }: KeyValue): string {
-  return Buffer.from(key).toString("latin1");
 }

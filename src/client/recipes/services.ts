@@ -1,4 +1,6 @@
 /** Services by name: programs register where they are, others find them and follow the changes. */
+
+import { utf8Text } from "../../base/bytes.js";
 import { pause } from "../../base/timers.js";
 import type { CallOptions, ConnectionListener, KeyValue, QuorateClient } from "../index.js";
 import { checkLeaseOptions, checkOptions } from "../unknown-options.js";
@@ -151,7 +153,7 @@ export class Services {
       if (selector === undefined) continue;
       const { kvs } = await this.client.kv.get(selector.key, { ...options, prefix: selector.prefix });
       for (const kv of kvs) {
-        const name = format.nameOf(textOf(kv.key));
+        const name = format.nameOf(utf8Text(kv.key));
         // Other keys may begin with the same text, so one that cannot be read is no mistake here.
         const entry = name.startsWith(start) ? readEntry(format, kv, undefined) : undefined;
         if (entry === undefined) continue;
@@ -177,10 +179,6 @@ export class Services {
   }
 }
 
-function textOf(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString();
-}
-
 /** A decoded entry; undefined if it holds something other than an address. */
 type LiveEntry = FoundEntry | "unreadable" | undefined;
 
@@ -197,9 +195,9 @@ function readEntry(
   kv: KeyValue,
   onUnreadable: ServicesOptions["onUnreadable"],
 ): FoundEntry | undefined {
-  const entry = tryRead(format, textOf(kv.value));
+  const entry = tryRead(format, utf8Text(kv.value));
   if (entry !== "unreadable") return entry;
-  onUnreadable?.(textOf(kv.key));
+  onUnreadable?.(utf8Text(kv.key));
   return undefined;
 }
 

@@ -86,8 +86,6 @@ export interface ApplierDeps {
 /** True if a client waits at this member for the answer to the request. Otherwise no pairs are read for it, as in etcd. */
 export type HasWaitingClient = (id: RequestId) => boolean;
 
-const always: HasWaitingClient = () => true;
-
 /** What the request of an entry leads to. */
 type Outcome = ApplyResult | Steps<ApplyResult>;
 
@@ -133,18 +131,11 @@ export class Applier {
     private readonly deps: ApplierDeps,
   ) {}
 
-  /** Applies the data of a normal entry. Empty data, a new leader's first entry, changes nothing. */
-  apply(data: Uint8Array, index: Index, awaited = always): AppliedRequest | undefined {
-    const begun = this.begin(data, index, awaited);
-    if (!(begun instanceof LongEntry)) return begun;
-    for (;;) {
-      const applied = begun.step();
-      if (applied !== undefined) return applied;
-    }
-  }
-
-  /** Works like `apply`, but returns an entry that is not complete after its first step. */
-  begin(data: Uint8Array, index: Index, awaited = always): AppliedRequest | LongEntry | undefined {
+  /**
+   * Applies the data of a normal entry, or returns a LongEntry if it is not complete after its first step. Empty data, a new leader's first
+   * entry, changes nothing.
+   */
+  begin(data: Uint8Array, index: Index, awaited: HasWaitingClient): AppliedRequest | LongEntry | undefined {
     if (data.length === 0) return undefined;
     let request: RaftRequest;
     try {
@@ -169,7 +160,7 @@ export class Applier {
    * Returns an entry that is not committed yet, so that its steps can run. Its effects may be seen only when it is committed.
    * Undefined for requests that never take long.
    */
-  prepare(data: Uint8Array, index: Index, awaited = always): LongEntry | undefined {
+  prepare(data: Uint8Array, index: Index, awaited: HasWaitingClient): LongEntry | undefined {
     // A cluster that was demoted refuses it.
     if (!mayTakeLong(data) || this.deps.replication.isReadOnly) return undefined;
     const request = decodeRaftRequest(data);

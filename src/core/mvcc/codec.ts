@@ -27,4 +27,3 @@ export {
   storedLease,
   storedValue,
 } from "./key-value.js";
-export { RangeEncoder } from "./range/range-encoder.js";

@@ -3,6 +3,7 @@
  * tombstone. Hashes and backups contain it.
  */
 import type { Revision } from "../../base/brand.js";
+import { uint32At } from "../../base/bytes.js";
 
 export const revisionKeyBytes = 17;
 export const tombstoneKeyBytes = 18;
@@ -35,12 +36,7 @@ export function readRevisionKey(
 }
 
 function uint64(bytes: Uint8Array, at: number): number {
-  return uint32(bytes, at) * twoTo32 + uint32(bytes, at + 4);
-}
-
-function uint32(bytes: Uint8Array, at: number): number {
-  const high = (bytes[at]! << 24) | (bytes[at + 1]! << 16);
-  return (high | (bytes[at + 2]! << 8) | bytes[at + 3]!) >>> 0;
+  return uint32At(bytes, at) * twoTo32 + uint32At(bytes, at + 4);
 }
 
 function setUint64(bytes: Uint8Array, at: number, value: number): void {

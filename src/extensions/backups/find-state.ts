@@ -30,8 +30,6 @@ import type { Archive } from "./storage/archive.js";
 import type { BackupFiles } from "./storage/backup-files.js";
 import type { Batch } from "./storage/segment-format.js";
 
-export type { RestoreTarget };
-
 export interface FoundState extends Pick<LogExtent, "index" | "revision" | "timeMs"> {
   readonly files: BackupFiles;
   readonly snapshot: string;

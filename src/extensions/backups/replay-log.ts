@@ -22,7 +22,7 @@ import { isRoleEntry, storeEntryKind } from "../../core/timelines/store-entries.
 import { StandbyState } from "../../gen/quorate.js";
 import { restoreState } from "../../member/start/restore-state.js";
 import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
-import type { RestoreTarget } from "./find-state.js";
+import type { RestoreTarget } from "./candidates.js";
 import type { Batch } from "./storage/segment-format.js";
 
 export interface ReplayOptions {

@@ -4,17 +4,15 @@ import { basename } from "node:path";
 import type { EpochMs, Revision } from "../../base/brand.js";
 import { RefusalError } from "../../base/etcd/errors.js";
 import type { Logger } from "../../base/logger.js";
-import {
-  type RestoredCluster,
-  type RestoreFlags,
-  restoreMember,
-} from "../../server/data-dir/restore-member.js";
+import { type RestoredCluster, restoreMember } from "../../server/data-dir/restore-member.js";
+import type { RestoreFlags } from "../../server/data-dir/stored-backups.js";
 import { ConfigError } from "../../server/flags/config-error.js";
 import { nodeClock as clock } from "../../server/process/node-clock.js";
 import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
+import type { RestoreTarget } from "./candidates.js";
 import { parseLocation } from "./choose-series.js";
 import { caller } from "./cluster-backups.js";
-import { type FoundState, findState, type RestoreTarget } from "./find-state.js";
+import { type FoundState, findState } from "./find-state.js";
 import { progress, transferProgress } from "./progress.js";
 import { type ReplayResult, replayLog } from "./replay-log.js";
 import type { RestorePoint, RoughInterval } from "./rough-times.js";

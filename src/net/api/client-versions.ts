@@ -6,6 +6,7 @@ import { latin1ToBytes } from "../../base/bytes.js";
 import { storeError } from "../../base/etcd/errors.js";
 import type { Counter, MetricRegistry } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";
+import { strictText } from "../../base/text/readable-text.js";
 
 const versionKey = "client-api-version";
 
@@ -26,7 +27,9 @@ export class ClientVersions {
   }
 
   private add(version: string): Counter {
-    const label = decodeUtf8(version);
+    // The transport passes a header as latin1.
+    const label = strictText(latin1ToBytes(version));
+    if (label === undefined) throw storeError("InvalidClientAPIVersion");
     const isCounted =
       this.counters.size < limits.clientVersionsMax && label.length <= limits.clientVersionCharactersMax;
     const name = "etcd_server_client_requests_total";
@@ -34,14 +37,5 @@ export class ClientVersions {
     const counter = this.registry.counter(name, this.type, label);
     this.counters.set(version, counter);
     return counter;
-  }
-}
-
-/** Decodes a header, which the transport passes as latin1. */
-function decodeUtf8(text: string): string {
-  try {
-    return new TextDecoder("utf-8", { fatal: true }).decode(latin1ToBytes(text));
-  } catch {
-    throw storeError("InvalidClientAPIVersion");
   }
 }

@@ -35,8 +35,6 @@ import { keepEtcdOut } from "./etcd-guard.js";
 import { newDataId, writeLineage } from "./lineage-file.js";
 import type { RestoreFlags } from "./stored-backups.js";
 
-export type { RestoreFlags };
-
 /** Opens a snapshot, which the restore closes. It may use the path `scratch`, on the disk of the data directory. */
 type FetchSnapshot = (scratch: string) => Promise<EtcdFile>;
 

@@ -1,6 +1,6 @@
 /** The buckets of etcd's database and the encodings of their small records (server/storage/schema). */
 import type { MemberId } from "../../base/brand.js";
-import { allocateBytes, utf8Bytes } from "../../base/bytes.js";
+import { allocateBytes, utf8Bytes, viewOf } from "../../base/bytes.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { ConfState } from "../../core/raft/types.js";
 import { SnapshotError } from "./snapshot-error.js";
@@ -55,7 +55,7 @@ export function encodeUint64(value: number | bigint): Uint8Array {
 /** Errors: SnapshotError if the bytes are too few. */
 export function decodeUint64(bytes: Uint8Array): number {
   if (bytes.length < 8) throw new SnapshotError(`a number has ${bytes.length} bytes instead of 8`);
-  return Number(new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength).getBigUint64(0));
+  return Number(viewOf(bytes).getBigUint64(0));
 }
 
 /** The key of a member, which is also that of a removed one. */

@@ -22,7 +22,7 @@
  */
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
-import { allocateBytes } from "../../base/bytes.js";
+import { allocateBytes, uint32At, viewOf } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import type { RevisionId } from "../../core/mvcc/contract.js";
 
@@ -59,7 +59,7 @@ export function encodeBlockKey(key: BlockKey): Uint8Array {
 export function encodeStoredKey(key: BlockKey, location: BlockLocation | undefined): Uint8Array {
   if (location === undefined) return encodeBlockKey(key);
   const bytes = encodeFields(key, placedKeyBytes);
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  const view = viewOf(bytes);
   view.setUint32(blockKeyBytes, location.file);
   view.setUint32(blockKeyBytes + 4, location.offset);
   return bytes;
@@ -72,7 +72,7 @@ export function withoutLocation(storedKey: Uint8Array): Uint8Array {
 
 function encodeFields(key: BlockKey, length: number): Uint8Array {
   const bytes = allocateBytes(length);
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  const view = viewOf(bytes);
   view.setUint8(0, recordKinds.block);
   view.setUint32(1, Math.floor(key.main / 2 ** 32));
   view.setUint32(5, key.main >>> 0);
@@ -102,10 +102,6 @@ export function decodeStoredKey(bytes: Uint8Array): StoredBlockKey | undefined {
     checksum: uint32At(bytes, 17),
     location,
   };
-}
-
-function uint32At(bytes: Uint8Array, at: number): number {
-  return ((bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!) >>> 0;
 }
 
 /** The lowest possible key of a block that starts at a revision. */

@@ -21,7 +21,7 @@
  * finalizer).
  */
 import { assert } from "../../base/assert.js";
-import { allocateBytes } from "../../base/bytes.js";
+import { allocateBytes, viewOf } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
 import type { AppliedPosition } from "../../core/ports/revision-store.js";
 import { unknownFormat } from "./damage.js";
@@ -120,7 +120,7 @@ const markBytes = 56;
 /** Big endian: crc32c of the rest, format version, applied index, applied term, batches, summary. */
 export function encodeMark(mark: StoreMark): Uint8Array {
   const bytes = allocateBytes(markBytes);
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  const view = viewOf(bytes);
   view.setUint32(4, formatVersion);
   writeUint64(view, 8, mark.applied.index);
   writeUint64(view, 16, mark.applied.term);
@@ -133,7 +133,7 @@ export function encodeMark(mark: StoreMark): Uint8Array {
 /** Returns the mark, or the reason why `bytes` is not one. Throws RefusalError for a later format. */
 export function decodeMark(bytes: Uint8Array): StoreMark | string {
   if (bytes.length < 8) return "is cut short";
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  const view = viewOf(bytes);
   if (crc32c(bytes, 0, 4) !== view.getUint32(0)) return "fails its checksum";
   const version = view.getUint32(4);
   if (version !== formatVersion || bytes.length !== markBytes) throw unknownFormat("the mark", version);

@@ -41,10 +41,6 @@ export function encodeRecordLengths(keyBytes: number, valueBytes: number): Uint8
   return concatBytes([uint32(keyBytes), uint32(valueBytes)]);
 }
 
-export function readUint32(bytes: Uint8Array, at: number): number {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength).getUint32(at);
-}
-
 /** Verifies a record and adds it to `content`. Returns the error, if any. */
 export function checkRecord(key: Uint8Array, value: Uint8Array, content: ContentSummary): string | undefined {
   if (key[0] === recordKinds.block) {

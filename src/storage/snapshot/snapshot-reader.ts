@@ -2,7 +2,7 @@
 
 import { createHash } from "node:crypto";
 import { assert } from "../../base/assert.js";
-import { equalBytes } from "../../base/bytes.js";
+import { equalBytes, uint32At } from "../../base/bytes.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
 import { ByteSource } from "../chunks.js";
@@ -12,7 +12,6 @@ import {
   digestBytes,
   heldValue,
   markBytesMax,
-  readUint32,
   snapshotMagic,
   snapshotVersions,
   trailerStart,
@@ -87,7 +86,7 @@ export class SnapshotReader {
   }
 
   private async takeUint32(): Promise<number> {
-    return readUint32(await this.take(4), 0);
+    return uint32At(await this.take(4), 0);
   }
 
   private async take(count: number): Promise<Uint8Array> {

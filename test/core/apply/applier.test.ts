@@ -21,6 +21,7 @@ import {
   TxnRequest,
 } from "../../../src/gen/etcdserver.js";
 import { ClusterMemberAttrSetRequest, ClusterVersionSetRequest } from "../../../src/gen/membership.js";
+import { applyAtOnce } from "../../support/fakes/store-at-once.js";
 import { memberId, refusedWith, State } from "./state.js";
 
 const { ACTIVATE, DEACTIVATE, GET } = AlarmRequest_AlarmAction;
@@ -33,11 +34,11 @@ beforeEach(() => {
 
 describe("entries without a known request", () => {
   test("a new leader's empty entry changes nothing and gives no answer", () => {
-    expect(state.applier.apply(new Uint8Array(), 1)).toBeUndefined();
+    expect(applyAtOnce(state.applier, new Uint8Array(), 1)).toBeUndefined();
   });
 
   test("an entry that can not be decoded is ignored, and does not stop the member", () => {
-    expect(state.applier.apply(Uint8Array.of(0xff, 0xff), 1)).toBeUndefined();
+    expect(applyAtOnce(state.applier, Uint8Array.of(0xff, 0xff), 1)).toBeUndefined();
     expect(state.store.revision).toBe(1);
   });
 

@@ -21,6 +21,7 @@ import {
   TxnRequest,
 } from "../../../src/gen/etcdserver.js";
 import { ClusterMemberAttrSetRequest, ClusterVersionSetRequest } from "../../../src/gen/membership.js";
+import { applyAtOnce } from "../../support/fakes/store-at-once.js";
 import { refusedWith, State } from "./state.js";
 
 const etcd = 0xcafen;
@@ -70,7 +71,7 @@ function requestOfV2(method: string, path: string, value: string): Uint8Array {
 
 describe("a member of etcd 3.5", () => {
   const apply = (...request: Parameters<typeof requestOfV2>) =>
-    state.applier.apply(requestOfV2(...request), 1);
+    applyAtOnce(state.applier, requestOfV2(...request), 1);
 
   test("writes its name, its URLs and the cluster version as requests of the old API", () => {
     const attributes = '{"name":"é","clientURLs":["http://127.0.0.1:2379"]}';

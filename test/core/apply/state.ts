@@ -28,7 +28,7 @@ import {
   PutRequest,
 } from "../../../src/gen/etcdserver.js";
 import { MemoryLog, range } from "../../support/fakes/mvcc.js";
-import { StoreAtOnce } from "../../support/fakes/store-at-once.js";
+import { applyAtOnce, StoreAtOnce } from "../../support/fakes/store-at-once.js";
 import { testMemory } from "../../support/fakes/test-memory.js";
 import { MemoryRecords } from "../lease/core-cluster.js";
 
@@ -62,7 +62,7 @@ export class State {
 
   apply(field: number, body: Uint8Array, identity: LoggedIdentity = anonymous): ApplyResult | StoreError {
     const id = this.nextId++;
-    const applied = this.applier.apply(encodeRaftRequest({ id, identity, field, body }), Number(id));
+    const applied = applyAtOnce(this.applier, encodeRaftRequest({ id, identity, field, body }), Number(id));
     expect(applied?.id).toBe(id);
     return applied!.outcome;
   }
@@ -75,7 +75,7 @@ export class State {
     if (field > 100) header();
     writer.bytesFieldAlways(field, body);
     if (field < 100) header();
-    return this.applier.apply(writer.finish(), Number(id))!.outcome;
+    return applyAtOnce(this.applier, writer.finish(), Number(id))!.outcome;
   }
 
   put(key: string, lease = 0n): ApplyResult | StoreError {

@@ -12,6 +12,7 @@ import { ProtoError, ProtoWriter } from "../../../src/base/protobuf/protowire.js
 import * as codec from "../../../src/core/mvcc/codec.js";
 import { headerBytes } from "../../../src/core/mvcc/encode.js";
 import { encodeTombstone, KeyValueHead } from "../../../src/core/mvcc/key-value.js";
+import { RangeEncoder } from "../../../src/core/mvcc/range/range-encoder.js";
 import type { ResponseOp, TxnResult } from "../../../src/core/mvcc/results.js";
 import * as gen from "../../../src/gen/etcdserver.js";
 import { KeyValue as GenKeyValue } from "../../../src/gen/kv.js";
@@ -382,7 +383,7 @@ describe("encodes answers like the generated encoder", () => {
           codec.encodeRangeResponse(header, ranged),
           gen.RangeResponse.encode(genRangeResponse(full, ranged)).finish(),
         );
-        const encoder = new codec.RangeEncoder(header, codec.pairFields.range, testMemory.pool);
+        const encoder = new RangeEncoder(header, codec.pairFields.range, testMemory.pool);
         for (const pair of ranged.kvs) encoder.take(pair);
         same(encoder.finish(ranged), gen.RangeResponse.encode(genRangeResponse(full, ranged)).finish());
         same(

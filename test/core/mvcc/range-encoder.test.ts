@@ -4,7 +4,8 @@
  */
 import { describe, expect, test } from "vitest";
 import { limits } from "../../../src/base/limits.js";
-import { encodeRangeResponse, pairFields, RangeEncoder } from "../../../src/core/mvcc/codec.js";
+import { encodeRangeResponse, pairFields } from "../../../src/core/mvcc/codec.js";
+import { RangeEncoder } from "../../../src/core/mvcc/range/range-encoder.js";
 import { SortOrder, SortTarget } from "../../../src/core/mvcc/requests.js";
 import type { MvccStore } from "../../../src/core/mvcc/store.js";
 import { freshStore, put, range } from "../../support/fakes/mvcc.js";

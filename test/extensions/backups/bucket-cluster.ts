@@ -11,7 +11,7 @@ import type { MemberRecord } from "../../../src/core/membership/member-record.js
 import type { BackupReport, PeerAsker } from "../../../src/core/ports/peer-rpcs.js";
 import type { AccessCheck } from "../../../src/extensions/backups/access-check.js";
 import { Backups } from "../../../src/extensions/backups/backups.js";
-import type { RestoreTarget } from "../../../src/extensions/backups/find-state.js";
+import type { RestoreTarget } from "../../../src/extensions/backups/candidates.js";
 import type { BackupOptions } from "../../../src/extensions/backups/ports.js";
 import { listRestorable } from "../../../src/extensions/backups/restorable-ranges.js";
 import { type FoundRestore, findRestore } from "../../../src/extensions/backups/restore.js";

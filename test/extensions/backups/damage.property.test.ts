@@ -11,7 +11,7 @@ import { withStoredKeys } from "../../../src/cli/commands/backups/stored-keys.js
 import { CliFailure } from "../../../src/cli/failure.js";
 import type { CliHost } from "../../../src/cli/host.js";
 import { newTimeline } from "../../../src/core/timelines/timelines.js";
-import type { RestoreTarget } from "../../../src/extensions/backups/find-state.js";
+import type { RestoreTarget } from "../../../src/extensions/backups/candidates.js";
 import { listRestorable } from "../../../src/extensions/backups/restorable-ranges.js";
 import { memoryFile } from "../../../src/extensions/backups/storage/backup-disk.js";
 import { SegmentReader } from "../../../src/extensions/backups/storage/segment-reader.js";

@@ -4,7 +4,7 @@ import { utf8Bytes } from "../../../src/base/bytes.js";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { encodeRaftRequest, RequestField } from "../../../src/core/apply/raft-request.js";
 import { anonymous } from "../../../src/core/auth/caller.js";
-import type { RestoreTarget } from "../../../src/extensions/backups/find-state.js";
+import type { RestoreTarget } from "../../../src/extensions/backups/candidates.js";
 import { LogTail } from "../../../src/extensions/standby/log-tail.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
 import { HandOver, PlaceEntry, StandbyEntry, StandbyTakeHead } from "../../../src/gen/quorate.js";

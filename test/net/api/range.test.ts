@@ -9,7 +9,8 @@ import { limits } from "../../../src/base/limits.js";
 import { LongMessage } from "../../../src/base/protobuf/long-message.js";
 import { collectNow } from "../../../src/base/runtime/garbage-collector.js";
 import { admissionFigures } from "../../../src/core/admission/figures.js";
-import { encodeRangeResponse, encodeTxnResponse, RangeEncoder } from "../../../src/core/mvcc/codec.js";
+import { encodeRangeResponse, encodeTxnResponse } from "../../../src/core/mvcc/codec.js";
+import { RangeEncoder } from "../../../src/core/mvcc/range/range-encoder.js";
 import {
   CompareResult,
   CompareTarget,

@@ -172,7 +172,7 @@ export class StateChecks {
     const applier = state.applier as Pick<Applier, "begin" | "prepare">;
     const begin = state.applier.begin.bind(state.applier);
     applier.begin = (data, index) => {
-      const begun = begin(data, index);
+      const begun = begin(data, index, () => true);
       if (begun instanceof LongEntry) {
         coverage.hit("entry/applied in steps");
         return watched(begun, data, index);
@@ -182,7 +182,7 @@ export class StateChecks {
     };
     const prepare = state.applier.prepare.bind(state.applier);
     applier.prepare = (data, index) => {
-      const long = prepare(data, index);
+      const long = prepare(data, index, () => true);
       if (long === undefined) return undefined;
       coverage.hit("entry/prepared before its commit");
       return watched(long, data, index);

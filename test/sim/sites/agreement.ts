@@ -52,13 +52,13 @@ export class Agreement {
     };
     const prepare = state.applier.prepare.bind(state.applier);
     state.applier.prepare = (data, index) => {
-      const begun = prepare(data, index);
+      const begun = prepare(data, index, () => true);
       if (begun !== undefined) note(data);
       return begun;
     };
     const begin = state.applier.begin.bind(state.applier);
     state.applier.begin = (data, index) => {
-      const begun = begin(data, index);
+      const begun = begin(data, index, () => true);
       note(data);
       if (!(begun instanceof LongEntry)) applied(data, index);
       return begun;

@@ -5,7 +5,8 @@ import type { ReplicatedState } from "../../../src/core/member/replicated-state.
 import type { SnapshotRecord } from "../../../src/core/ports/durable-log.js";
 import type { RevisionStore } from "../../../src/core/ports/revision-store.js";
 import { positionOf } from "../../../src/core/timelines/timelines.js";
-import { findState, type RestoreTarget } from "../../../src/extensions/backups/find-state.js";
+import type { RestoreTarget } from "../../../src/extensions/backups/candidates.js";
+import { findState } from "../../../src/extensions/backups/find-state.js";
 import { replayLog } from "../../../src/extensions/backups/replay-log.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
 import type { FileBytes } from "../../../src/storage/etcd/bbolt/reader.js";

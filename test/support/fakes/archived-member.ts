@@ -16,8 +16,9 @@ import type { Clock } from "../../../src/core/ports/clock.js";
 import type { RevisionStore, StoreView } from "../../../src/core/ports/revision-store.js";
 import { type Entry, EntryType } from "../../../src/core/raft/types.js";
 import { branchPointOf } from "../../../src/core/timelines/timelines.js";
+import type { RestoreTarget } from "../../../src/extensions/backups/candidates.js";
 import { parseLocation } from "../../../src/extensions/backups/choose-series.js";
-import { findState, type RestoreTarget } from "../../../src/extensions/backups/find-state.js";
+import { findState } from "../../../src/extensions/backups/find-state.js";
 import { type ArchivedLog, LogArchiver } from "../../../src/extensions/backups/log-archiver.js";
 import { replayLog } from "../../../src/extensions/backups/replay-log.js";
 import { backupName } from "../../../src/extensions/backups/storage/backup-files.js";
@@ -31,6 +32,7 @@ import { openSnapshot } from "../../../src/storage/etcd/snapshot.js";
 import type { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
 import { openOn } from "../store-fixture.js";
 import { MemoryOrderedStore } from "./memory-ordered-store.js";
+import { applyAtOnce } from "./store-at-once.js";
 
 export const startMs = Date.UTC(2026, 11, 19, 18);
 
@@ -132,7 +134,7 @@ export class ArchivedMember implements ArchivedLog {
   }
 
   applyData(data: Uint8Array): void {
-    this.state.applier.apply(data, this.applied + 1);
+    applyAtOnce(this.state.applier, data, this.applied + 1);
     this.log(data);
   }
 

@@ -1,5 +1,7 @@
 /** A store whose long methods run in one step, for tests and benchmarks in which nothing else happens meanwhile. */
 import { finish } from "../../../src/base/async/steps.js";
+import type { Index } from "../../../src/base/brand.js";
+import { type AppliedRequest, type Applier, LongEntry } from "../../../src/core/apply/applier.js";
 import type { RangeCursor } from "../../../src/core/mvcc/range/range-cursor.js";
 import type { DeleteRangeRequest, TxnRequest } from "../../../src/core/mvcc/requests.js";
 import type { DeleteRangeResult, TxnResult } from "../../../src/core/mvcc/results.js";
@@ -28,4 +30,14 @@ export function nextSlice(cursor: RangeCursor): {
   const kvs: Uint8Array[] = [];
   const done = cursor.nextInto({ take: (pair) => void kvs.push(pair) });
   return { kvs, done };
+}
+
+/** Applies the data of a normal entry, with all its steps. */
+export function applyAtOnce(applier: Applier, data: Uint8Array, index: Index): AppliedRequest | undefined {
+  const begun = applier.begin(data, index, () => true);
+  if (!(begun instanceof LongEntry)) return begun;
+  for (;;) {
+    const applied = begun.step();
+    if (applied !== undefined) return applied;
+  }
 }

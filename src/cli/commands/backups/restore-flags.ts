@@ -3,7 +3,7 @@
 import { intFlag, switchFlag, textFlag } from "../../../base/flags/flag-spec.js";
 import type { FlagValues } from "../../../base/flags/flag-values.js";
 import { parseTime } from "../../../base/text/parse-time.js";
-import type { RestoreTarget } from "../../../extensions/backups/find-state.js";
+import type { RestoreTarget } from "../../../extensions/backups/candidates.js";
 import { badArguments } from "../../failure.js";
 
 /** An idle cluster also writes to its archive, about every minute. The rest is for outages and for copies that lag. */

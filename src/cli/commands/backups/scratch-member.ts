@@ -9,7 +9,7 @@ import { fileErrorText } from "../../../base/file-error.js";
 import { ignoresHangup } from "../../../base/runtime/signals.js";
 import { isRestoreFailure } from "../../../extensions/backups/restore.js";
 import { BucketError } from "../../../extensions/backups/storage/s3/bucket-error.js";
-import type { RestoreFlags } from "../../../server/data-dir/restore-member.js";
+import type { RestoreFlags } from "../../../server/data-dir/stored-backups.js";
 import { isDiskFull } from "../../../storage/write-with-reserve.js";
 import { type CliFailure, cliError, ExitCode } from "../../failure.js";
 

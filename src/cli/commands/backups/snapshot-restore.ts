@@ -6,11 +6,8 @@ import { findRestore, isBackupLocation, isRestoreFailure } from "../../../extens
 import { isUrl } from "../../../extensions/backups/storage/object-store.js";
 import { backupThread } from "../../../extensions/backups/storage/thread/backup-thread.js";
 import { formatId } from "../../../member/cluster/ids.js";
-import {
-  type RestoredCluster,
-  type RestoreFlags,
-  restoreMember,
-} from "../../../server/data-dir/restore-member.js";
+import { type RestoredCluster, restoreMember } from "../../../server/data-dir/restore-member.js";
+import type { RestoreFlags } from "../../../server/data-dir/stored-backups.js";
 import { dataDirOf, separateWalDirOf } from "../../../server/flags/data-dir-flag.js";
 import type { CommandSpec } from "../../command.js";
 import { badArguments, cliError, onlyArgument } from "../../failure.js";

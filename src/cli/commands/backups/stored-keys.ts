@@ -16,7 +16,8 @@ import { findRestore, isBackupLocation } from "../../../extensions/backups/resto
 import { backupThread } from "../../../extensions/backups/storage/thread/backup-thread.js";
 import { processLoop } from "../../../loop/process-loop.js";
 import { withClosedStore } from "../../../server/data-dir/closed-store.js";
-import { type RestoreFlags, restoreMember } from "../../../server/data-dir/restore-member.js";
+import { restoreMember } from "../../../server/data-dir/restore-member.js";
+import type { RestoreFlags } from "../../../server/data-dir/stored-backups.js";
 import { nodeClock } from "../../../server/process/node-clock.js";
 import { badArguments, cliError } from "../../failure.js";
 import { log, loggerOf } from "../../global-flags.js";

@@ -140,8 +140,9 @@ export class KeyPage extends Extent {
     return this.prefixBytes + this.view.getUint16(this.entryStart(slot), true);
   }
 
-  /** Returns the key (latin1), or its first `length` bytes. */
-  keyAt(slot: number, length = this.keyLength(slot)): string {
+  /** Returns the key (latin1). */
+  keyAt(slot: number): string {
+    const length = this.keyLength(slot);
     if (length <= this.prefixBytes) return bytesToLatin1(this.bytes, this.start, this.start + length);
     const target = length <= joined.length ? joined : allocatePooledBytes(length);
     this.copyKey(slot, length, target, 0);

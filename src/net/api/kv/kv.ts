@@ -7,7 +7,7 @@
 import type { Later } from "../../../base/async/later.js";
 import { waitOver } from "../../../base/async/next-turn.js";
 import { copyBytes } from "../../../base/bytes.js";
-import { oneKey } from "../../../base/collections/key-interval.js";
+import { type KeySpan, oneKey } from "../../../base/collections/key-interval.js";
 import { StoreError } from "../../../base/etcd/errors.js";
 import { limits } from "../../../base/limits.js";
 import { RequestField } from "../../../core/apply/raft-request.js";
@@ -49,12 +49,11 @@ import type { TxnResult } from "../../../core/mvcc/results.js";
 import { isLongResult, TxnReading } from "../../../core/mvcc/txn-reading.js";
 import type { HandlerResponse } from "../../../http2/rpc.js";
 import type { Member } from "../../../member/contract.js";
-import { changesKeys, readsKeys } from "../call-row.js";
+import { changesKeys, type NamedKeys, readsKeys } from "../call-row.js";
 import { afterReservation } from "../long-work.js";
 import { keepBytes, type ReceivedRequest } from "../received.js";
 import type { ServiceMethod, UnaryService } from "../service.js";
 import { deleteIfFits, deletesIn } from "./kv-delete.js";
-import { keysIn } from "./kv-txn-keys.js";
 import { lackOfSpace, refuseForSpace } from "./quota.js";
 import {
   lateAnswer,
@@ -380,4 +379,20 @@ function compactMethod(member: Member): UnaryService<ReceivedRequest<CompactionR
       return encodeHeaderOnly(member.header(result.revision));
     },
   };
+}
+
+/** The keys that a transaction names, in all its branches. */
+function keysIn({ compares, success, failure }: TxnRequest): NamedKeys {
+  const [changed, read]: [KeySpan[], KeySpan[]] = [[], [...compares]];
+  for (const op of [...success, ...failure]) {
+    if (op.kind === "put") changed.push(oneKey(op.request.key));
+    else if (op.kind === "deleteRange") changed.push(op.request);
+    else if (op.kind === "range") read.push(op.request);
+    else if (op.kind === "txn") {
+      const inner = keysIn(op.request);
+      changed.push(...inner.changed);
+      read.push(...inner.read);
+    }
+  }
+  return { changed, read };
 }

@@ -20,11 +20,11 @@ import {
   encodeTxnResponse,
   encodeTxnResponses,
   pairFields,
-  RangeEncoder,
   type ResponseHeader,
 } from "../../../core/mvcc/codec.js";
 import { LongAnswer, PairMeter } from "../../../core/mvcc/range/long-answer.js";
 import type { RangeCursor } from "../../../core/mvcc/range/range-cursor.js";
+import { RangeEncoder } from "../../../core/mvcc/range/range-encoder.js";
 import { type AnswerPart, UnreadPairs } from "../../../core/mvcc/range/unread-pairs.js";
 import { type RangeRequest, SortTarget } from "../../../core/mvcc/requests.js";
 import type { DeleteRangeResult, TxnResult } from "../../../core/mvcc/results.js";

@@ -14,7 +14,7 @@
  */
 import { assert } from "../../../base/assert.js";
 import type { Revision } from "../../../base/brand.js";
-import { allocateBytes } from "../../../base/bytes.js";
+import { allocateBytes, viewOf } from "../../../base/bytes.js";
 import { crc32c } from "../../../base/crc32c.js";
 import { limits } from "../../../base/limits.js";
 import type { RevisionId, RevisionRecord, RevisionSlice } from "../../../core/mvcc/contract.js";
@@ -49,7 +49,7 @@ export class Block implements BlockKey, RevisionSlice {
     // A plain Uint8Array, because `subarray` of a Buffer costs twice as much, and one page of a range takes a
     // thousand.
     this.bytes = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-    this.view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+    this.view = viewOf(bytes);
     this.checksum = this.view.getUint32(0, true);
     this.count = this.view.getUint32(8, true);
     this.sub = this.view.getUint32(12, true);
@@ -165,7 +165,7 @@ export function encodeBlock(revisions: RevisionColumns, from: number, to: number
   const bytes = headroom ?? blockMemory(values, revisions, from, to, pool);
   if (headroom === undefined) revisions.copyValues(from, to, bytes, values);
   else pool!.share(headroom);
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  const view = viewOf(bytes);
   view.setUint32(4, formatVersion, true);
   view.setUint32(8, to - from, true);
   view.setUint32(12, revisions.subAt(from), true);
@@ -216,7 +216,7 @@ export function decodeAt(
   { isHead }: { readonly isHead: boolean },
 ): Block | string {
   if (bytes.length < blockHeaderBytes) return "is shorter than its header";
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  const view = viewOf(bytes);
   if (crc32c(bytes, 0, 4) !== view.getUint32(0, true)) return "fails its checksum";
   const version = view.getUint32(4, true);
   if (version !== formatVersion) throw unknownFormat("a block", version);

@@ -66,12 +66,17 @@ export function levelBlocks(index: BlockIndex, livePart: number): Rewrite {
     const { location, main } = index.at(position);
     return location === undefined && main <= index.compactedRevision;
   };
-  return rewriteOf(index, undefined, (position, keptBytes) => {
+  const isChosen: BlockChoice = (position, keptBytes) => {
     const { location, sizeBytes } = index.at(position);
     if (location !== undefined) return false;
     if (keptBytes < sizeBytes * livePart || sizeBytes >= limits.blockInFileBytesMin) return true;
     return isMerged(position) && (isMerged(position - 1) || isMerged(position + 1));
+  };
+  let copyBytes = 0;
+  eachBlock(index, (position, keptBytes) => {
+    if (isChosen(position, keptBytes)) copyBytes += keptBytes;
   });
+  return { file: undefined, isChosen, copyBytes };
 }
 
 /**
@@ -113,14 +118,6 @@ function pinHolders(index: BlockIndex): (Rewrite & { readonly pinsFrom: Revision
 
 function inFile(index: BlockIndex, file: number): BlockChoice {
   return (position) => index.at(position).location?.file === file;
-}
-
-function rewriteOf(index: BlockIndex, file: number | undefined, isChosen: BlockChoice): Rewrite {
-  let copyBytes = 0;
-  eachBlock(index, (position, keptBytes) => {
-    if (isChosen(position, keptBytes)) copyBytes += keptBytes;
-  });
-  return { file, isChosen, copyBytes };
 }
 
 function eachBlock(index: BlockIndex, visit: (position: number, keptBytes: number) => void): void {

@@ -1,8 +1,11 @@
 /** The program of the backup thread (`extensions/backups/storage/thread/`). It loads each library with the first job that needs it. */
+
+import { opendir } from "node:fs/promises";
 import { parentPort } from "node:worker_threads";
+import { limits } from "../../../../base/limits.js";
 import { exposedCollector } from "../../../../base/runtime/garbage-collector.js";
+import { isListed, type ListOptions } from "../object-store.js";
 import type { Job, JobMessage } from "./jobs.js";
-import { listDirectory } from "./list-directory.js";
 import { receiveStream, sendStream } from "./port-stream.js";
 
 /** zlib and age allocate a buffer for each chunk. V8 alone would collect them only after tens of megabytes. */
@@ -46,3 +49,20 @@ parentPort!.on("message", ({ job, input, output }: JobMessage) => {
   output.once("close", () => cancelled.abort());
   void sendStream(output, collecting(run(job, collecting(chunks), cancelled.signal)));
 });
+
+/**
+ * Lists a directory in the backup thread. An encrypted one has 650,000 files after a month, and `readdir` would deliver all their names in
+ * one turn. `opendir` must not run on the event loop either: where a file system reports no file types, it calls `lstat` synchronously.
+ */
+async function* listDirectory(directory: string, options: ListOptions): AsyncGenerator<string[]> {
+  const entries = await opendir(directory, { bufferSize: limits.sliceKeysMax });
+  try {
+    const names: string[] = [];
+    for (let entry = await entries.read(); entry !== null; entry = await entries.read())
+      if (isListed(entry.name, options) && names.push(entry.name) === limits.sliceKeysMax)
+        yield names.splice(0);
+    yield names;
+  } finally {
+    await entries.close();
+  }
+}

@@ -2,7 +2,7 @@ import { type BackupDisk, localDisk } from "../backup-disk.js";
 import { backupThread } from "./backup-thread.js";
 import type { SentError } from "./port-stream.js";
 
-/** The local disk, for a directory with too many files to list on the event loop (list-directory.ts). */
+/** The local disk, for a directory with too many files to list on the event loop (backup-worker.ts). */
 export const largeDisk: BackupDisk = {
   ...localDisk,
   async list(directory, options) {
