@@ -85,7 +85,7 @@ function firstWord(argv: readonly string[], flags: readonly FlagSpec[]): number 
   return -1;
 }
 
-export function matchEntry(entries: readonly CommandEntry[], word: string): CommandEntry | undefined {
+function matchEntry(entries: readonly CommandEntry[], word: string): CommandEntry | undefined {
   const exact = entries.find((entry) => entry.name === word);
   if (exact !== undefined) return exact;
   const byPrefix = entries.filter((entry) => entry.name.startsWith(word));

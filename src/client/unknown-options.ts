@@ -5,7 +5,7 @@
 import { clientLimits } from "./limits.js";
 import type { AuthOptions, ConnectOptions, TimeoutOptions, TlsOptions } from "./options.js";
 
-export const unknownOptionCode = "QUORATE_UNKNOWN_OPTION";
+const unknownOptionCode = "QUORATE_UNKNOWN_OPTION";
 
 /** The property names of all members of a union. */
 export type NamesOf<Options> = Options extends unknown ? keyof Options : never;

@@ -19,7 +19,7 @@ const headBytes = 8;
 const readBytes = 1024 * 1024;
 
 /** A file of parts was cut or altered. */
-export class DamagedParts extends Error {
+class DamagedParts extends Error {
   override readonly name = "DamagedParts";
 }
 

@@ -21,7 +21,7 @@ import {
   type SessionOptions,
 } from "../../src/client/recipes/index.js";
 import type { PromoteOptions } from "../../src/client/services/standby.js";
-import { type CallOptionName, type NamesOf, unknownOptionCode } from "../../src/client/unknown-options.js";
+import type { CallOptionName, NamesOf } from "../../src/client/unknown-options.js";
 import { startServer } from "../../src/embedded/testing.js";
 import { forAllTests } from "../support/vitest/fixtures.js";
 
@@ -59,7 +59,7 @@ let warnings: string[];
 beforeEach(() => {
   warnings = [];
   const spy = vi.spyOn(process, "emitWarning").mockImplementation((text, options) => {
-    if ((options as { code?: string })?.code === unknownOptionCode) warnings.push(String(text));
+    if ((options as { code?: string })?.code === "QUORATE_UNKNOWN_OPTION") warnings.push(String(text));
   });
   return () => spy.mockRestore();
 });

@@ -3,7 +3,7 @@ import "../support/vitest/own-modules.js";
 import { readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
-import { DamagedParts, PartLog } from "../../src/storage/file-parts.js";
+import { PartLog } from "../../src/storage/file-parts.js";
 import { tempDirForEachTest } from "../support/vitest/fixtures.js";
 
 /** Pieces of memory that are written one after the other find this much room. The system first writes what fits. */
@@ -39,7 +39,7 @@ async function readAll(parts: AsyncIterable<Uint8Array>): Promise<{ found: strin
     for await (const part of parts) found.push(Buffer.from(part).toString());
     return { found, isWhole: true };
   } catch (error) {
-    expect(error).toBeInstanceOf(DamagedParts);
+    expect(error).toHaveProperty("name", "DamagedParts");
     expect((error as Error).message).toContain(path);
     return { found, isWhole: false };
   }

@@ -50,7 +50,7 @@ export function newClusterOf(cluster: InitialCluster, token: string) {
 }
 
 /** Formats the cluster as "name=url,name=url", sorted. */
-export function formatInitialCluster(cluster: InitialCluster): string {
+function formatInitialCluster(cluster: InitialCluster): string {
   const pairs = [...cluster].flatMap(([name, urls]) => urls.map((url) => `${name}=${url.text}`));
   return pairs.sort().join(",");
 }

@@ -4,11 +4,7 @@ import { silentLogger } from "../../../../src/base/logger.js";
 import { loadConfig } from "../../../../src/server/flags/load-config.js";
 import type { ServerConfig } from "../../../../src/server/flags/server-config.js";
 import { discoverInitialCluster } from "../../../../src/server/start/discovery/dns-discovery.js";
-import {
-  formatInitialCluster,
-  parseInitialCluster,
-  verifyCluster,
-} from "../../../../src/server/start/discovery/initial-cluster.js";
+import { parseInitialCluster, verifyCluster, verifyUnique } from "../../../../src/server/start/discovery/initial-cluster.js";
 import { DnsServer } from "../../../support/network/dns-server.js";
 
 async function configOf(...args: readonly string[]): Promise<ServerConfig> {
@@ -96,9 +92,9 @@ describe("a member forms a cluster only if its flags agree", () => {
   });
 
   test("the list is printed sorted", () => {
-    const text = "b=http://127.0.0.1:2,,a=http://127.0.0.1:3,a=http://127.0.0.1:1";
-    expect(formatInitialCluster(parseInitialCluster(text))).toBe(
-      "a=http://127.0.0.1:1,a=http://127.0.0.1:3,b=http://127.0.0.1:2",
+    const text = "b=http://127.0.0.1:1,,a=http://127.0.0.1:3,a=http://127.0.0.1:1";
+    expect(() => verifyUnique(parseInitialCluster(text), "initial")).toThrow(
+      "initial cluster a=http://127.0.0.1:1,a=http://127.0.0.1:3,b=http://127.0.0.1:1 has duplicate url",
     );
   });
 });
