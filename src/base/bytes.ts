@@ -12,7 +12,6 @@ import { limits } from "./limits.js";
 interface NativeBytes extends Uint8Array {
   latin1Slice(start: number, end: number): string;
   latin1Write(text: string, offset: number, length: number): number;
-  equals(other: Uint8Array): boolean;
   toString(encoding?: "utf8" | "base64"): string;
 }
 interface NativeBuffers {

@@ -44,9 +44,7 @@ import type { DataKind, MemoryPort } from "../memory/port.js";
 import type { SelfManaged } from "./self-managed/contract.js";
 
 export interface MemberStatus {
-  readonly clusterId: ClusterId;
   readonly memberId: MemberId;
-  readonly name: string;
   /** 0 when this member knows of none. */
   readonly leader: MemberId;
   readonly term: Term;

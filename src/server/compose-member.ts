@@ -17,7 +17,6 @@ import { nextStores } from "./data-dir/snapshot-receiver.js";
 import type { ExtensionContext } from "./extension.js";
 import type { ServerConfig } from "./flags/server-config.js";
 import { type MemberPortsDeps, memberPorts } from "./member-ports.js";
-import type { KnownAddresses } from "./network/known-addresses.js";
 import type { OpenedPart } from "./opened-parts.js";
 import { selfManagedPort } from "./self-managed-port.js";
 import { applyObserver, storeObserver, walObserver } from "./show-metrics.js";
@@ -32,7 +31,6 @@ export type StartContext = Omit<MemberPortsDeps, "applyObserver"> &
     readonly bootstrap: Bootstrap;
     /** Makes the process start this member again, once, with --force-new-cluster. */
     readonly restartForced: SelfManagedPort["force"];
-    readonly addresses: KnownAddresses;
   };
 
 interface OpenedMember extends OpenedPart {

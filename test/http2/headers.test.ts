@@ -75,7 +75,6 @@ describe("the head of a request", () => {
     const fields = [field("content-type", "application/grpc"), field("te", "trailers"), field("x", "y")];
     expect(parseRequestHead([...pseudo, field(":authority", "host"), ...fields])).toEqual({
       method: "POST",
-      scheme: "http",
       path: "/a/b",
       sizeBytes: expect.any(Number),
       authority: "host",

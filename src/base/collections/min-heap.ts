@@ -16,10 +16,6 @@ export interface HeapItem {
 export class MinHeap<Item extends HeapItem> {
   private readonly heap: Item[] = [];
 
-  get size(): number {
-    return this.heap.length;
-  }
-
   /** The item with the lowest rank. */
   get first(): Item | undefined {
     return this.heap[0];

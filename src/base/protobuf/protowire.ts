@@ -265,9 +265,9 @@ export class ProtoWriter {
     return this.bytes;
   }
 
-  /** The next write continues after the first `length` bytes of the buffer. */
-  reset(length = 0): void {
-    this.view = length;
+  /** The next write begins at the start of the buffer. */
+  reset(): void {
+    this.view = 0;
   }
 
   /** A non-negative safe integer as a varint. */

@@ -32,8 +32,8 @@ export interface Plan {
 }
 
 export type Step =
+  | { readonly kind: "add"; readonly comer: JoiningMember }
   /** `leaver` makes room for `comer`; undefined if its place is free. */
-  | { readonly kind: "add"; readonly comer: JoiningMember; readonly leaver: SurveyedMember | undefined }
   | { readonly kind: "start"; readonly comer: JoiningMember; readonly leaver: SurveyedMember | undefined }
   | { readonly kind: "promote"; readonly comer: JoiningMember; readonly learner: SurveyedMember }
   /** `comer`: the new member that gets its URLs. */
@@ -64,7 +64,7 @@ export function nextStep({ members }: Survey, plan: Plan): Step {
   const free = missing.find((comer) => !members.some((member) => isAt(member, comer)));
   if (leaver !== undefined && (voters.length > comers.length || free === undefined))
     return { kind: "remove", leaver, comer: missing.find((comer) => isAt(leaver, comer)) };
-  return free === undefined ? { kind: "done" } : { kind: "add", comer: free, leaver };
+  return free === undefined ? { kind: "done" } : { kind: "add", comer: free };
 }
 
 /**

@@ -181,13 +181,13 @@ export class KeyValueHead {
   /** The size of key and value together. */
   sizeBytes = 0;
 
-  /** Reads the pair, or the head of a pair, that lies in `bytes` from `start` to `end`. Errors: ProtoError. */
-  read(bytes: Uint8Array, start = 0, end = bytes.length): void {
-    const keyStart = this.readNumbers(bytes, start, end);
+  /** Reads the pair, or the head of a pair. Errors: ProtoError. */
+  read(bytes: Uint8Array): void {
+    const keyStart = this.readNumbers(bytes, 0, bytes.length);
     this.key = bytesToLatin1(bytes, keyStart, keyStart + this.keyLength);
   }
 
-  /** The same, but leaves `key` as it is. Returns where the key begins. */
+  /** Reads the pair that lies from `start` to `end`, but leaves `key` as it is. Returns where the key begins. */
   readNumbers(bytes: Uint8Array, start: number, end: number): number {
     let keyStart = start;
     this.keyLength = 0;

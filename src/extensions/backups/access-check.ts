@@ -122,7 +122,7 @@ export class AccessCheck {
     await checkSpace(archive, 0);
     await this.deps.checkEncryption();
     const prefix = `access-check.${dataId}.`;
-    const names = (await store.list({ prefix })).map(({ name }) => name);
+    const names = await store.list({ prefix });
     // A locked bucket refuses deletes, and perhaps overwrites. It must not gain an object with each check.
     let written = names.includes(this.written?.name ?? "") ? this.written : undefined;
     if (written === undefined) {

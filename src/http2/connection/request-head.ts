@@ -5,7 +5,6 @@ import { http2Limits } from "../limits.js";
 
 export interface RequestHead {
   readonly method: string;
-  readonly scheme: string;
   /** Path and query. */
   readonly path: string;
   /** Empty if the client sent none. */
@@ -75,7 +74,6 @@ export function parseRequestHead(fields: readonly HeaderField[]): RequestHead | 
   const timeoutMs = timeout === undefined ? undefined : parseTimeoutMs(timeout);
   return {
     method,
-    scheme,
     path,
     authority,
     contentType,

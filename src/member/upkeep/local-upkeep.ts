@@ -25,19 +25,17 @@ export class LocalUpkeep implements Upkeep {
   private defragmenting: Promise<void> | undefined;
 
   constructor(
-    private readonly options: Settings<"clusterId" | "memberId" | "name" | "quotaBytes">,
+    private readonly options: Settings<"memberId" | "quotaBytes">,
     private readonly deps: UpkeepDeps,
   ) {}
 
   status(): MemberStatus {
     const { core, keeper, cluster, backups, intake } = this.deps;
-    const { clusterId, memberId, name, quotaBytes } = this.options;
+    const { memberId, quotaBytes } = this.options;
     const raft = core.raft.state;
     const { membership, mvcc } = core.state;
     return {
-      clusterId,
       memberId,
-      name,
       leader: raft.leader,
       term: raft.term,
       committedIndex: raft.log.committed,

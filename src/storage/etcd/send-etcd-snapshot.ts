@@ -14,7 +14,6 @@ import { encodeSnapshotHead } from "./snapshot-head.js";
 import { type ClusterRecords, encodeV2Store } from "./v2-store.js";
 
 export interface EtcdSnapshotBody {
-  readonly sizeBytes: number;
   /** The body of `POST /raft/snapshot`. Errors: DamageError. */
   chunks(): AsyncIterable<Uint8Array>;
 }
@@ -30,7 +29,6 @@ export async function openEtcdSnapshot(message: SnapshotMessage, view: StoreView
   const head = encodeSnapshotHead({ ...message, snapshot });
   const file = await openSnapshot(view, cluster.clusterVersion);
   return {
-    sizeBytes: head.length + file.sizeBytes,
     async *chunks() {
       yield head;
       yield* file.pages();

@@ -137,7 +137,7 @@ test("a saver's failure stays reported when its check passes again", async () =>
 function lockedCheck() {
   const names: string[] = [];
   const store = {
-    list: vi.fn(async () => names.map((name) => ({ name }))),
+    list: vi.fn(async () => [...names]),
     put: async (name: string) => void names.push(name),
     get: vi.fn((): Uint8Array[] => []),
     delete: () => Promise.reject(new Error(refusal)),

@@ -73,11 +73,11 @@ export class DnsClient implements AsyncDisposable {
   }
 
   /** Sends questions over one TCP connection, without waiting between them. */
-  async askOverTcp(questions: readonly Asked[], options?: AskOptions): Promise<readonly DecodedPacket[]> {
+  async askOverTcp(questions: readonly Asked[]): Promise<readonly DecodedPacket[]> {
     const socket = connect(this.port, "127.0.0.1");
     socket.setTimeout(patienceMs, () => socket.destroy(new Error("no answer over TCP")));
     for (const [id, asked] of questions.entries()) {
-      const message = questionBytes(asked, id, options);
+      const message = questionBytes(asked, id);
       socket.write(Buffer.of(message.length >> 8, message.length & 0xff));
       socket.write(message);
     }

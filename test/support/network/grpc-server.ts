@@ -99,9 +99,8 @@ export interface TestServer {
 export async function startServer(
   options: Partial<GrpcServerOptions & GrpcServiceOptions> = {},
   log: Logger = silentLogger,
-  calls?: CallRegistry,
 ): Promise<TestServer> {
-  const service = new GrpcService({ ...serviceOptions, ...options }, calls);
+  const service = new GrpcService({ ...serviceOptions, ...options });
   const server = new GrpcServer(
     { ...defaultOptions, service, ...options },
     { log, memory: memoryOfProcess() },

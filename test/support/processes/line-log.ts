@@ -12,8 +12,6 @@ interface LineWaiter {
 /** Collects the lines that a process writes to a stream. Tests can wait for a line. */
 export class LineLog {
   readonly lines: string[] = [];
-  /** True if old lines were dropped. */
-  truncated = false;
   readonly #waiters = new Set<LineWaiter>();
   readonly #listeners: ((line: string) => void)[] = [];
   #ended = false;
@@ -59,10 +57,7 @@ export class LineLog {
   #append(line: string): void {
     for (const listener of this.#listeners) listener(line);
     this.lines.push(line);
-    if (this.lines.length > linesKept) {
-      this.lines.shift();
-      this.truncated = true;
-    }
+    if (this.lines.length > linesKept) this.lines.shift();
     for (const waiter of this.#waiters) {
       if (!waiter.matches(line)) continue;
       this.#waiters.delete(waiter);

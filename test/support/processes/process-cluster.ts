@@ -269,8 +269,8 @@ export class ProcessCluster implements AsyncDisposable {
     await (this.options.isStandby ? member.ready(timeoutMs) : member.healthy(timeoutMs));
   }
 
-  async allHealthy(timeoutMs?: number): Promise<void> {
-    await Promise.all(this.plans.map((_, at) => this.healthy(at, timeoutMs)));
+  async allHealthy(): Promise<void> {
+    await Promise.all(this.plans.map((_, at) => this.healthy(at)));
   }
 
   /** Throws the last log lines of a member that has ended. */

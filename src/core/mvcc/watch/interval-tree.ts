@@ -31,13 +31,8 @@ class Node<Value> {
 
 export class IntervalTree<Value> {
   private root: Node<Value> | undefined;
-  private count = 0;
   /** The seed does not matter: the random numbers only balance the tree. */
   private readonly random: Random = seededRandom(1);
-
-  get size(): number {
-    return this.count;
-  }
 
   get(start: string, end: End): Value | undefined {
     let node = this.root;
@@ -53,13 +48,11 @@ export class IntervalTree<Value> {
   add(start: string, end: End, value: Value): void {
     const node = new Node(start, end, value, this.random.below(0x1_0000_0000));
     this.root = insert(this.root, node);
-    this.count++;
   }
 
   /** The interval must be in the tree. */
   remove(start: string, end: End): void {
     this.root = remove(this.root, start, end);
-    this.count--;
   }
 
   /** Visits the values of all intervals that contain `key`, ordered by start. */

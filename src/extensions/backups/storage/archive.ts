@@ -88,7 +88,7 @@ export class Archive implements Disposable {
     const objects: SegmentObject[] = [];
     const listed = await this.store.list({ prefix: logPrefix(files.name), ...from });
     for await (const part of inParts(listed, processLoop.nextStep)) {
-      for (const { name } of part) {
+      for (const name of part) {
         const parsed = parseObjectName(name);
         if (parsed?.kind === "segment" && parsed.backup === files.name)
           objects.push({ path: this.pathOf(name), ...parsed.span });

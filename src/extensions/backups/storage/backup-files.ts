@@ -11,7 +11,6 @@
 
 import type { EpochMs, Index, MemberId } from "../../../base/brand.js";
 import { catalogPrefix, type LogSummary, parseObjectName, type SnapshotSummary } from "./object-names.js";
-import type { StoredObject } from "./object-store.js";
 
 export interface ArchiveSegment {
   readonly path: string;
@@ -75,7 +74,7 @@ export function hasObjects(files: BackupFiles): boolean {
 
 /** All backups in the order of their times. Other files are left out. */
 export function backupsAmong(
-  listed: readonly StoredObject[],
+  listed: readonly string[],
   nowMs: EpochMs,
   pathOf: (name: string) => string,
 ): BackupFiles[] {
@@ -83,7 +82,7 @@ export function backupsAmong(
     string,
     { snapshot: string | undefined; summary?: SnapshotSummary; readonly segments: ArchiveSegment[] }
   >();
-  for (const { name: file } of listed) {
+  for (const file of listed) {
     // Segments that are objects are far too many to parse here.
     const object = file.startsWith(catalogPrefix) ? parseObjectName(file) : undefined;
     const isPlain = file.endsWith(snapshotEnding) || file.endsWith(".log");

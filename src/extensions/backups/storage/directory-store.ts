@@ -33,8 +33,7 @@ export function directoryStore(directory: string, disk: BackupDisk): ObjectStore
       listing = Promise.allSettled([names]).then(() => {});
       return (await names)
         .filter((name) => !name.endsWith(unfinishedEnding))
-        .sort()
-        .map((name) => ({ name }));
+        .sort();
     },
     async delete(names) {
       for (const name of names) await disk.remove(join(directory, name));

@@ -3,12 +3,6 @@
  * A method retries briefly at most. It fails with an error that names the location and no secret, and it never hangs on a network.
  */
 
-export interface StoredObject {
-  readonly name: string;
-  /** Set if the listing has it at no cost. */
-  readonly sizeBytes?: number;
-}
-
 export interface ListOptions {
   /** Lists only names that begin with this prefix. */
   readonly prefix?: string;
@@ -33,7 +27,7 @@ export interface ObjectStore {
   /** The reader may stop early. Errors: one with the code "ENOENT" if there is no such object. */
   get(name: string): AsyncIterable<Uint8Array>;
   /** All pages, sorted by name. */
-  list(options?: ListOptions): Promise<StoredObject[]>;
+  list(options?: ListOptions): Promise<string[]>;
   /** Deletes objects in as few requests as possible. A missing object is no error. Fails if any object stays. */
   delete(names: readonly string[]): Promise<void>;
   /** Frees what interrupted puts of these names have left. */

@@ -134,10 +134,6 @@ export class RelayedCall implements RequestTaker<Uint8Array> {
     this.stream.end();
   }
 
-  cancel(): void {
-    this.stream.cancel();
-  }
-
   /** Sends the only request of a call. Returns `ended`. */
   only(request: Uint8Array): Promise<void> {
     this.stream.write(request);

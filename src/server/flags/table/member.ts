@@ -9,6 +9,7 @@ import {
   uintFlag,
   urlsFlag,
 } from "../../../base/flags/flag-spec.js";
+import { limits } from "../../../base/limits.js";
 
 const bbolt = "it configures bbolt, and this store uses LevelDB";
 
@@ -64,7 +65,7 @@ export const memberFlags: FlagGroup = {
     inertFlag("backend-batch-interval", "duration", "0s", bbolt),
     inertFlag("backend-batch-limit", "int", "0", bbolt),
     uintFlag("max-txn-ops", "Maximum number of operations in a transaction.", 128),
-    uintFlag("max-request-bytes", "Maximum size of a client request in bytes.", 1_572_864),
+    uintFlag("max-request-bytes", "Maximum size of a client request in bytes.", limits.requestBytesMax),
     uint32Flag(
       "max-concurrent-streams",
       "Maximum number of open streams per client connection; 0: no limit.",

@@ -202,10 +202,6 @@ export class BlockFiles {
     return this.removeUnused();
   }
 
-  close(): Promise<void> {
-    return this.disk.close();
-  }
-
   /** Removes the files without blocks. Call only when the batch that deleted the key of their last block is durable. */
   private async removeUnused(): Promise<void> {
     if (this.views > 0 || !this.mayRemove) return;

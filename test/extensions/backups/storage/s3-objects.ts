@@ -27,5 +27,5 @@ export async function expectObject(store: ObjectStore, name: string, bytes: Buff
 }
 
 export async function namesIn(store: ObjectStore): Promise<string[]> {
-  return (await store.list()).map(({ name }) => name);
+  return store.list();
 }

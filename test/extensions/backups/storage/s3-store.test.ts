@@ -73,7 +73,7 @@ function testObjects(): void {
     async (sizeBytes) => {
       await put(store, "a", threeParts.subarray(0, sizeBytes));
       await expectObject(store, "a", threeParts.subarray(0, sizeBytes));
-      expect(await store.list()).toEqual([{ name: "a", sizeBytes }]);
+      expect(await store.list()).toEqual(["a"]);
       await store.delete(["a", "missing"]);
       await expect(buffer(store.get("a"))).rejects.toMatchObject({ code: "ENOENT" });
       const headers = proxy.requests.flatMap((request) => Object.keys(request.headers));
@@ -89,7 +89,7 @@ function testObjects(): void {
       await server.admin.putObject({ Bucket: server.bucket, Key: folder + rest, Body: small });
     expect(await namesIn(store)).toEqual(names);
     expect(await store.list({ after: "1004" })).toHaveLength(1_005);
-    expect(await store.list({ prefix: "19", after: "1998" })).toMatchObject([{ name: "1999" }]);
+    expect(await store.list({ prefix: "19", after: "1998" })).toEqual(["1999"]);
     proxy.requests.length = 0;
     await store.delete(names);
     expect(proxy.requests).toHaveLength(2);

@@ -6,7 +6,7 @@ import {
   ListObjectsV2Command,
   type ListObjectsV2Request,
 } from "@aws-sdk/client-s3";
-import type { ListedKey, S3Job, Upload } from "../thread/jobs.js";
+import type { S3Job, Upload } from "../thread/jobs.js";
 import { deleteKeys } from "./s3-delete.js";
 import { invalidResponse, request, sharedClient } from "./s3-request.js";
 import { abortUpload, type ObjectId, upload } from "./s3-upload.js";
@@ -62,10 +62,10 @@ async function* download(object: ObjectId, abortSignal: AbortSignal): AsyncGener
   }
 }
 
-async function* list(first: ListObjectsV2Request, abortSignal: AbortSignal): AsyncGenerator<ListedKey[]> {
+async function* list(first: ListObjectsV2Request, abortSignal: AbortSignal): AsyncGenerator<string[]> {
   for (let input = first; ; ) {
     const page = await request((client) => client.send(new ListObjectsV2Command(input), { abortSignal }));
-    yield (page.Contents ?? []).map(({ Key, Size }) => ({ key: Key!, sizeBytes: Size ?? 0 }));
+    yield (page.Contents ?? []).map(({ Key }) => Key!);
     if (page.IsTruncated === false) return;
     const ContinuationToken = page.NextContinuationToken;
     if (!ContinuationToken || ContinuationToken === input.ContinuationToken) throw invalidResponse();

@@ -1,8 +1,8 @@
 /** The objects under a prefix of an S3 bucket. This file maps names to keys; the backup thread makes the requests. */
 
-import type { ListOptions, ObjectStore, StoredObject } from "../object-store.js";
+import type { ListOptions, ObjectStore } from "../object-store.js";
 import { type BackupThread, type Bytes, backupThread } from "../thread/backup-thread.js";
-import type { ListedKey, S3Job, Upload } from "../thread/jobs.js";
+import type { S3Job, Upload } from "../thread/jobs.js";
 import type { SentError } from "../thread/port-stream.js";
 import { BucketError } from "./bucket-error.js";
 import { parseS3Url, type S3Url } from "./s3-url.js";
@@ -37,20 +37,20 @@ class S3Store implements ObjectStore {
     return this.run(`get ${name} from`, { kind: "get", key: this.keyOf(name) });
   }
 
-  async list({ prefix = "", after, except }: ListOptions = {}): Promise<StoredObject[]> {
+  async list({ prefix = "", after, except }: ListOptions = {}): Promise<string[]> {
     const job: S3Job = {
       kind: "list",
       prefix: this.keyOf(prefix),
       after: after ? this.keyOf(after) : undefined,
     };
-    const objects: StoredObject[] = [];
-    for await (const page of this.run<ListedKey[]>("list", job)) {
-      for (const { key, sizeBytes } of page) {
+    const names: string[] = [];
+    for await (const page of this.run<string[]>("list", job)) {
+      for (const key of page) {
         const name = this.nameOf(key);
-        if (name !== undefined && !except?.test(name)) objects.push({ name, sizeBytes });
+        if (name !== undefined && !except?.test(name)) names.push(name);
       }
     }
-    return objects.sort((a, b) => (a.name < b.name ? -1 : 1));
+    return names.sort();
   }
 
   async delete(names: readonly string[]): Promise<void> {

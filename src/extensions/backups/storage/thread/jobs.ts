@@ -15,17 +15,12 @@ export type S3Job =
   | { readonly kind: "check" }
   | { readonly kind: "put"; readonly key: string; readonly sizeBytesMax: number }
   | { readonly kind: "get"; readonly key: string }
-  /** Yields pages of `ListedKey`, without the keys in deeper folders. */
+  /** Yields pages of keys, without those in deeper folders. */
   | { readonly kind: "list"; readonly prefix: string; readonly after: string | undefined }
   | { readonly kind: "delete"; readonly keys: readonly string[] }
   /** Yields each `Upload` that is neither complete nor aborted. */
   | { readonly kind: "listUploads" }
   | { readonly kind: "abortUpload"; readonly upload: Upload };
-
-export interface ListedKey {
-  readonly key: string;
-  readonly sizeBytes: number;
-}
 
 /** A multipart upload. */
 export interface Upload {
