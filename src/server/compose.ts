@@ -156,7 +156,7 @@ async function openAll(
     opened.add({ close: () => made.close({ graceMs }) });
     return made;
   };
-  const network = { addresses, dialers, bootstrap, waitingPorts: newListeners(0) };
+  const network = { dialers, bootstrap, waitingPorts: newListeners(0) };
   const common = { ...context, ...network, host, requestTimes, removed, restartForced, instances };
   // After the extensions, so that a wrong flag ends the process before a cluster has admitted it.
   const start = await decideStart(config, common, restart);

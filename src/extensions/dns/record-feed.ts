@@ -89,7 +89,7 @@ export class RecordFeed {
       account: unlimitedAccount,
     });
     while (true) {
-      const { events } = await reader.next();
+      const events = await reader.next();
       const changes = events.map(({ type, kv }): RecordChange => {
         if (type === Event_EventType.PUT) return putChange(kv!);
         return { key: bytesToLatin1(kv!.key), value: undefined, lease: 0n };

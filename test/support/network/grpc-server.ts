@@ -100,7 +100,7 @@ export async function startServer(
   options: Partial<GrpcServerOptions & GrpcServiceOptions> = {},
   log: Logger = silentLogger,
 ): Promise<TestServer> {
-  const service = new GrpcService({ ...serviceOptions, ...options });
+  const service = new GrpcService({ ...serviceOptions, ...options }, undefined);
   const server = new GrpcServer(
     { ...defaultOptions, service, ...options },
     { log, memory: memoryOfProcess() },

@@ -18,8 +18,6 @@ export interface ClientFiles {
 export interface SetupOptions {
   /** Of the members. Default: three times 127.0.0.1. An IPv6 address has brackets. */
   readonly addresses?: readonly string[];
-  /** Added to the environment of each member. */
-  readonly env?: Readonly<Record<string, string>>;
 }
 
 /** The variables in a file that systemd would read. */
@@ -29,7 +27,7 @@ export function readVariables(file: string): Record<string, string> {
 }
 
 /** Starts the member of a folder, which stands for /etc/quorate. */
-export function startFromFolder(folder: string, dataDir: string, env: SetupOptions["env"] = {}): TestProcess {
+export function startFromFolder(folder: string, dataDir: string, env: Readonly<Record<string, string>> = {}): TestProcess {
   const settings = Object.entries(readVariables(join(folder, "settings.env"))).map(([name, value]) => [
     name,
     value.replace("/etc/quorate", folder),
@@ -53,7 +51,6 @@ export class SetupCluster implements AsyncDisposable {
     private readonly temp: TempDir,
     /** The first members, as "address:port". */
     readonly hosts: readonly string[],
-    private readonly env: SetupOptions["env"],
   ) {
     this.directory = join(temp.path, "cluster");
   }
@@ -61,11 +58,10 @@ export class SetupCluster implements AsyncDisposable {
   /** Runs `quorate setup cluster`, and starts no member. */
   static async write({
     addresses = ["127.0.0.1", "127.0.0.1", "127.0.0.1"],
-    env,
   }: SetupOptions = {}): Promise<SetupCluster> {
     const port = await freePortRow(3 * addresses.length);
     const hosts = addresses.map((address, at) => `${address}:${port + 3 * at}`);
-    const cluster = new SetupCluster(await makeTempDir("setup"), hosts, env);
+    const cluster = new SetupCluster(await makeTempDir("setup"), hosts);
     await cluster.setup("cluster", ...hosts);
     return cluster;
   }
@@ -123,7 +119,6 @@ export class SetupCluster implements AsyncDisposable {
     const member = startFromFolder(
       folder ?? this.folderOf(host),
       join(this.temp.path, `data-${dataOf.split(":").at(-1)}`),
-      this.env,
     );
     this.members.set(host, member);
     return member;

@@ -235,7 +235,7 @@ class Observation {
   /** Waits for the first candidate while there is no leader. */
   private async waitForCandidate(revision: Revision): Promise<void> {
     using reader = this.read(candidates(this.name), revision);
-    while (!(await reader.next()).events.some(isPut));
+    while (!(await reader.next()).some(isPut));
   }
 
   /** Sends the leader's value and every change of it, until the leader's key is deleted. */
@@ -243,7 +243,7 @@ class Observation {
     using reader = this.read({ key: leader.key, rangeEnd: emptyBytes }, revision);
     await this.send(leader, revision);
     while (true) {
-      const { events } = await reader.next();
+      const events = await reader.next();
       for (const event of events) {
         if (!isPut(event)) return;
         if (event.kv !== undefined) await this.send(event.kv, Number(event.kv.modRevision));

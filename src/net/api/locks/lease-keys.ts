@@ -242,7 +242,7 @@ export async function waitUntilFirst(
     using reader = new KeyEventReader(member, spans, member.keys.names(ownServer).revision + 1, call);
     let deleted = false;
     while (!deleted) {
-      const { events } = await reader.next();
+      const events = await reader.next();
       deleted = events.some(({ type }) => type === Event_EventType.DELETE);
     }
   }

@@ -19,18 +19,12 @@ import { processLoop } from "../../../loop/process-loop.js";
 import type { Member } from "../../../member/contract.js";
 import { MemoryUse, Tally } from "../../../memory/budget.js";
 
-/** Events of one range. With them, all up to `revision` have come. A very large revision comes in several batches. */
-export interface KeyEvents {
-  readonly events: readonly Event[];
-  readonly revision: Revision;
-}
-
 /** Memory of a decoded event, beside its bytes. */
 const eventBytes = 500;
 
 export class KeyEventReader implements WatchOutlet, Disposable {
   private readonly stream: WatchStream;
-  private readonly waiting: (KeyEvents | { readonly long: LongEvents; readonly revision: Revision })[] = [];
+  private readonly waiting: (readonly Event[] | LongEvents)[] = [];
   private readonly watches: Tally;
   private backlogBytes = 0;
   private failure: Error | undefined;
@@ -55,19 +49,19 @@ export class KeyEventReader implements WatchOutlet, Disposable {
     call.onCancel(() => this.fail(new RpcStatus(StatusCode.Canceled, "context canceled")));
   }
 
-  /** Waits for the next batch. Errors: Compacted, RpcStatus Canceled when the client is gone. */
-  async next(): Promise<KeyEvents> {
+  /** Waits for the next batch. A very large revision comes in several. Errors: Compacted, RpcStatus Canceled when the client is gone. */
+  async next(): Promise<readonly Event[]> {
     while (true) {
       if (this.failure !== undefined) throw this.failure;
       const [first] = this.waiting;
-      if (first !== undefined && "long" in first) {
-        if (first.long.waitsFor !== undefined) await waitOver(first.long.waitsFor);
+      if (first instanceof LongEvents) {
+        if (first.waitsFor !== undefined) await waitOver(first.waitsFor);
         await processLoop.nextStep(this.call);
-        const events = decoded(first.long.next());
-        const { isDone } = first.long;
-        if (isDone) first.long.close();
+        const events = decoded(first.next());
+        const { isDone } = first;
+        if (isDone) first.close();
         if (isDone) this.waiting.shift();
-        if (events.length > 0) return { events, revision: isDone ? first.revision : first.revision - 1 };
+        if (events.length > 0) return events;
         continue;
       }
       this.waiting.shift();
@@ -81,14 +75,14 @@ export class KeyEventReader implements WatchOutlet, Disposable {
     }
   }
 
-  events(_watch: Watch, encoded: EncodedEvents | LongEvents, revision: Revision): boolean {
+  events(_watch: Watch, encoded: EncodedEvents | LongEvents): boolean {
     if (encoded instanceof LongEvents) {
-      this.waiting.push({ long: encoded, revision });
+      this.waiting.push(encoded);
       this.wake();
       return false;
     }
     const events = decoded(encoded);
-    this.waiting.push({ events, revision });
+    this.waiting.push(events);
     this.backlogBytes += encoded.bytes + events.length * eventBytes;
     this.wake();
     return this.backlogBytes < limits.keyEventsWaitingBytesMax;

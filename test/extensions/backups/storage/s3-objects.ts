@@ -25,7 +25,3 @@ export function put(store: ObjectStore, name: string, bytes: Buffer = small): Pr
 export async function expectObject(store: ObjectStore, name: string, bytes: Buffer): Promise<void> {
   expect((await buffer(store.get(name))).equals(bytes)).toBe(true);
 }
-
-export async function namesIn(store: ObjectStore): Promise<string[]> {
-  return store.list();
-}

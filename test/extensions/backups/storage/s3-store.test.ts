@@ -16,7 +16,7 @@ import {
 import { type S3Server, startMinio, startSeaweed } from "../../../support/network/s3-servers.js";
 import { condaTool } from "../../../support/tools/conda.js";
 import { cases, isLongRun } from "../../../support/vitest/runs.js";
-import { expectObject, namesIn, partBytes, put, small, threeParts } from "./s3-objects.js";
+import { expectObject, partBytes, put, small, threeParts } from "./s3-objects.js";
 
 let server: S3Server;
 let proxy: S3Proxy;
@@ -87,7 +87,7 @@ function testObjects(): void {
       await Promise.all(names.slice(from, from + 10).map((name) => put(store, name)));
     for (const rest of ["/deeper/a", "-beside/a"])
       await server.admin.putObject({ Bucket: server.bucket, Key: folder + rest, Body: small });
-    expect(await namesIn(store)).toEqual(names);
+    expect(await store.list()).toEqual(names);
     expect(await store.list({ after: "1004" })).toHaveLength(1_005);
     expect(await store.list({ prefix: "19", after: "1998" })).toEqual(["1999"]);
     proxy.requests.length = 0;
@@ -263,7 +263,7 @@ function testOtherFaults(): void {
     const locked = await openS3Store(`s3://${Bucket}`, thread);
     await Promise.all([put(locked, "a"), put(locked, "b", threeParts)]);
     await locked.delete(["a"]);
-    expect(await namesIn(locked)).toEqual(["b"]);
+    expect(await locked.list()).toEqual(["b"]);
     expect((await server.admin.listObjectVersions({ Bucket })).Versions).toHaveLength(2);
   });
 }

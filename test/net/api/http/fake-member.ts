@@ -23,9 +23,7 @@ export function healthyState(): MemberState {
     alarms: [],
     shortage: undefined,
     status: {
-      clusterId: 0xc1n,
       memberId: 0xa1n,
-      name: "m1",
       leader: 0xa1n,
       term: 2,
       committedIndex: 11,
