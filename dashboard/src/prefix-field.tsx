@@ -1,4 +1,4 @@
-export interface PrefixFieldProps {
+interface PrefixFieldProps {
   readonly value: string;
   readonly onChange: (prefix: string) => void;
 }

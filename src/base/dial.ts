@@ -14,7 +14,7 @@ const headStartMs = 250;
 
 export type LookUp = (host: string) => Promise<readonly string[]>;
 
-export interface DialOptions<Link> {
+interface DialOptions<Link> {
   /** Connects to one address. If `signal` is aborted before that is done, the promise must be rejected and nothing stay open. */
   readonly open: (address: string, signal: AbortSignal) => Promise<Link>;
   /** The addresses of a host name. Default: the system's answer. */

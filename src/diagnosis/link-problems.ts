@@ -6,7 +6,7 @@ import { renewalAdvice } from "./certificate-problems.js";
 import { type MemberView, type Problem, shownName } from "./cluster-view.js";
 import { isApart, lagsOnFullDisk } from "./trouble-problems.js";
 
-export interface FaultTolerance {
+interface FaultTolerance {
   readonly voters: number;
   /** The number of voters that the cluster cannot count on. */
   readonly lost: number;

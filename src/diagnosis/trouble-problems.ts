@@ -14,7 +14,7 @@ interface ReportedTrouble {
   readonly advice: string | undefined;
 }
 
-export interface TroubleProblem extends Problem {
+interface TroubleProblem extends Problem {
   readonly kind: TroubleKind["$case"];
 }
 

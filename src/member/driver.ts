@@ -33,7 +33,7 @@ export type TurnListener = (effects: Effects) => void;
 /** Ticks after which a turn runs although the core needs none. It asks again for a compaction of the log that had to wait. */
 const turnTicks = 10;
 
-export interface DriverDeps {
+interface DriverDeps {
   readonly core: MemberCore;
   readonly clock: Clock;
   readonly fail: (error: unknown) => void;

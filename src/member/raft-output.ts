@@ -23,9 +23,7 @@ export interface OutputPorts {
   readonly snapshots: { install(index: Index): Promise<void> };
 }
 
-export interface RaftOutputDeps
-  extends OutputPorts,
-    PartContext<"core" | "driver" | "flush" | "clock" | "loop"> {
+interface RaftOutputDeps extends OutputPorts, PartContext<"core" | "driver" | "flush" | "clock" | "loop"> {
   readonly backlog: LogBacklog;
 }
 

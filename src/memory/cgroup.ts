@@ -8,7 +8,7 @@
 /** Returns "" for a file that cannot be read. */
 export type ReadFile = (path: string) => string;
 
-export interface CgroupMemory {
+interface CgroupMemory {
   /** The lowest of the group and its parents. Infinite without a limit. */
   readonly limitBytes: number;
   /** What the kernel cannot reclaim: the anonymous memory of all processes in the group, and their files in a tmpfs. */

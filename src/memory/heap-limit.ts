@@ -12,7 +12,7 @@ const youngBytesMax = 192 * mib;
 /** Where V8 divides the heap by itself, also with --max-heap-size, the young generation is at most this part. */
 const youngPartMax = 1 / 10;
 
-export interface HeapOptions {
+interface HeapOptions {
   /** The limit that V8 reports for both generations together. */
   readonly reportedBytes: number;
   /** The flags in the order in which V8 gets them. */

@@ -20,7 +20,7 @@ const refreshIntervalMs = 1_000;
 const socketKernelPart = 1 / 4;
 
 /** A member's part of the memory. */
-export interface Tenant {
+interface Tenant {
   /** `emptyCache` is called when the container is full, before any client is refused. */
   onShortage(emptyCache: () => void): void;
   /** Adds its data to `Memory.dataSizes`. Each put calls `sizes`, so it must be cheap. */

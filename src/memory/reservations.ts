@@ -7,7 +7,7 @@
  */
 import { limits } from "../base/limits.js";
 
-export interface Reserver {
+interface Reserver {
   /** True if its client does not read. More work would only add to what waits for it. */
   readonly isBackedUp: boolean;
 }

@@ -52,7 +52,7 @@ export interface Extension {
 }
 
 /** Errors: ConfigError, and those of the system. The member then does not start. */
-export type OpenExtension = (context: ExtensionContext) => ExtensionInstance | Promise<ExtensionInstance>;
+type OpenExtension = (context: ExtensionContext) => ExtensionInstance | Promise<ExtensionInstance>;
 
 /** Returns how to open an extension with the settings of the flags. Its metrics are shown also if these switch it off. Errors: ConfigError. */
 export function opener({ configure, metrics = {} }: Extension, values: MemberSettings): OpenExtension {

@@ -8,7 +8,7 @@ import { limits } from "../base/limits.js";
 import { type MemberSpace, type ReserveDisk, type Space, type StoreSizes, spaceOf } from "./disk-space.js";
 import { sortedSegments } from "./wal/segment-name.js";
 
-export interface ReservePaths {
+interface ReservePaths {
   /** `<data-dir>/member/store` */
   readonly storeDir: string;
   /** May be on another disk. */

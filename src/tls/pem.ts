@@ -25,7 +25,7 @@ export class PemError extends Error {
   }
 }
 
-export interface PemBlock {
+interface PemBlock {
   /** Such as "CERTIFICATE". */
   readonly label: string;
   readonly der: Buffer;

@@ -21,7 +21,7 @@ const explicit = (content: Buffer): Buffer => element(0xa0, content);
 const data = (content: Buffer): Buffer => sequence(objectId(Id.data), explicit(octets(content)));
 const utf16 = (text: string): Buffer => Buffer.from(text, "utf16le").swap16();
 
-export interface Pkcs12Content {
+interface Pkcs12Content {
   /** What the browser calls the certificate. */
   readonly name: string;
   readonly certificate: X509Certificate;

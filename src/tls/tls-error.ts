@@ -9,7 +9,7 @@ export interface TlsSocketError extends Error {
 }
 
 /** Why the other side's certificate was refused. */
-export interface CertificateFault {
+interface CertificateFault {
   readonly problem: "unknown-authority" | "expired" | "wrong-name";
   readonly text: string;
 }

@@ -38,7 +38,7 @@ export interface Name {
   readonly unit?: string | undefined;
 }
 
-export interface CertificateContent {
+interface CertificateContent {
   readonly subject: Name;
   readonly publicKey: KeyObject;
   readonly notBefore: Date;
@@ -76,7 +76,7 @@ export function writeCertificate(content: CertificateContent, signer: Signer): X
   return new X509Certificate(signed(body, signer));
 }
 
-export interface RevocationContent extends Pick<CertificateContent, "notBefore" | "notAfter"> {
+interface RevocationContent extends Pick<CertificateContent, "notBefore" | "notAfter"> {
   /** Hexadecimal, as `X509Certificate` shows those that `writeCertificate` draws. */
   readonly serials: readonly string[];
 }

@@ -12,7 +12,7 @@ const bytesMax = 32 * 1024 * 1024;
 
 export type LiveEntry = readonly [key: string, pair: StoredPair];
 
-export interface LiveEntries {
+interface LiveEntries {
   /** The entries in key order, without the prefix. Undefined until they were read. */
   readonly value: readonly LiveEntry[] | undefined;
   /** The reason why the entries may be stale, or are missing. */

@@ -24,7 +24,7 @@ export interface Queue {
   readonly slots: number;
 }
 
-export interface FoundQueues {
+interface FoundQueues {
   readonly queues: readonly Queue[];
   /** The number of all leases, including those that were not searched. */
   readonly leaseCount: number;

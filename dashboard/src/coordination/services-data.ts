@@ -13,7 +13,7 @@ import { call } from "../api/gateway.js";
 import type { LiveEntry } from "../api/live-entries.js";
 import { loadRevisionTimes } from "../operations/history-extent.js";
 
-export interface Instance {
+interface Instance {
   readonly key: string;
   readonly address: string;
   /** "0": the entry stays also if its program has died. */
@@ -37,7 +37,7 @@ export interface GoneInstance {
 }
 
 /** Where programs write their entries, and how. */
-export interface Format {
+interface Format {
   readonly name: string;
   readonly prefix: string;
   readonly read: EntryReader;

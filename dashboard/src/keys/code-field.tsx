@@ -2,7 +2,7 @@ import type { TextareaHTMLAttributes } from "preact";
 import { useMemo, useRef } from "preact/hooks";
 import { codeParts } from "./code-parts.js";
 
-export interface CodeFieldProps extends Omit<TextareaHTMLAttributes, "value"> {
+interface CodeFieldProps extends Omit<TextareaHTMLAttributes, "value"> {
   readonly value: string;
   readonly isJson: boolean;
 }

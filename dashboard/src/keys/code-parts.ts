@@ -1,7 +1,7 @@
 /** Splits JSON and YAML into parts with their own colours. It also takes text that somebody is still writing. */
 
-export type PartKind = "plain" | "name" | "string" | "number" | "comment";
-export type CodePart = readonly [kind: PartKind, text: string];
+type PartKind = "plain" | "name" | "string" | "number" | "comment";
+type CodePart = readonly [kind: PartKind, text: string];
 
 /** Longer texts have no colours, because each letter that somebody types colours the text again. */
 const charactersMax = 50_000;

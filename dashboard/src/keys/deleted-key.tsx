@@ -6,7 +6,7 @@ import { Empty, Loaded, Notice } from "../parts/states.js";
 import { listKeys } from "./key-list.js";
 import { preview } from "./value-editor.js";
 
-export interface DeletedKeyProps {
+interface DeletedKeyProps {
   readonly of: Uint8Array;
   readonly readOnly: boolean;
   readonly onChanged: (next: Uint8Array) => void;

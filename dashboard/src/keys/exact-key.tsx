@@ -5,7 +5,7 @@ import { Empty, Loaded } from "../parts/states.js";
 
 const intervalMs = 5_000;
 
-export interface ExactKeyProps {
+interface ExactKeyProps {
   readonly name: string;
   readonly changes: number;
   readonly onSelect: (key: Uint8Array) => void;

@@ -20,7 +20,7 @@ import { type ImportPlan, planImport, writePlan } from "./import-plan.js";
 const pageKeys = 1_000;
 const formats = { jsonl: jsonFormat, csv: tableFormat(",") } as const;
 
-export interface ExchangeProps {
+interface ExchangeProps {
   readonly prefix: Uint8Array;
   readonly readOnly: boolean;
   readonly onImported: () => void;

@@ -6,7 +6,7 @@ import { AskFirst, Dialog } from "../parts/dialog.js";
 import { Notice } from "../parts/states.js";
 import { setDraft, useDrafts } from "./drafts.js";
 
-export interface KeyActionsProps {
+interface KeyActionsProps {
   readonly pair: Pair;
   readonly onChanged: (next: Uint8Array | undefined) => void;
 }

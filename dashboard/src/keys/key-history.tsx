@@ -11,7 +11,7 @@ import { bestForm, inForm } from "./value-forms.js";
 
 const pageValues = 20;
 
-export interface KeyHistoryProps {
+interface KeyHistoryProps {
   readonly pair: Pair;
   readonly readOnly: boolean;
   readonly onRestored: () => void;

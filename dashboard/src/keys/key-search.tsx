@@ -1,7 +1,7 @@
 import { Choice } from "../parts/choice.js";
 
-export const searchKinds = { prefix: "Begins with", contains: "Contains", exact: "Exactly" } as const;
-export type SearchKind = keyof typeof searchKinds;
+const searchKinds = { prefix: "Begins with", contains: "Contains", exact: "Exactly" } as const;
+type SearchKind = keyof typeof searchKinds;
 
 export interface Search {
   readonly kind: SearchKind;
@@ -14,7 +14,7 @@ const placeholders: Readonly<Record<SearchKind, string>> = {
   exact: "The whole name of a key",
 };
 
-export interface KeySearchProps {
+interface KeySearchProps {
   readonly search: Search;
   readonly onChange: (search: Search) => void;
 }

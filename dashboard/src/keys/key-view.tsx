@@ -13,7 +13,7 @@ import { WhoChanged } from "./who-changed.js";
 
 const intervalMs = 3_000;
 
-export interface KeyViewProps {
+interface KeyViewProps {
   readonly of: Uint8Array;
   readonly readOnly: boolean;
   /** Keys were added or removed; the next one to show. */

@@ -6,7 +6,7 @@
 import { readableText } from "../api/bytes.js";
 import { type FieldNames, kinds, metadata } from "./kubernetes-names.js";
 
-export interface KubernetesObject {
+interface KubernetesObject {
   readonly apiVersion: string;
   readonly kind: string;
   readonly fields: readonly ObjectField[];

@@ -5,7 +5,7 @@ import { Card } from "../parts/page.js";
 import { Notice } from "../parts/states.js";
 import { type NewKeyDraft, setNewKey } from "./drafts.js";
 
-export interface NewKeyProps {
+interface NewKeyProps {
   readonly draft: NewKeyDraft;
   readonly onAdded: (key: Uint8Array) => void;
 }

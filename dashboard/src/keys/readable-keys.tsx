@@ -5,7 +5,7 @@ import { session } from "../api/session.js";
 import { keysText, loadRole, type Permission } from "../users/users-data.js";
 import type { Search } from "./key-search.js";
 
-export interface ReadableKeysProps {
+interface ReadableKeysProps {
   readonly onChoose: (search: Search) => void;
 }
 

@@ -9,7 +9,7 @@ import { encryptionOf, headOf, readKubernetesObject } from "./kubernetes.js";
 import { ObjectFields, ObjectSummary } from "./kubernetes-object.js";
 import { bestForm, type Form, forms, fromForm, inForm, keepsBytes } from "./value-forms.js";
 
-export interface ValueEditorProps {
+interface ValueEditorProps {
   readonly pair: Pair;
   readonly readOnly: boolean;
   readonly onSaved: () => void;

@@ -16,7 +16,7 @@ import {
 /** The past does not change, and a search reads a part of a long file. */
 const neverMs = 2 ** 31 - 1;
 
-export interface WhoChangedProps {
+interface WhoChangedProps {
   readonly keyBytes: Uint8Array;
 }
 

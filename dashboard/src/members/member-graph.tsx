@@ -9,7 +9,7 @@ const nodeRadius = 11;
 const border = 32;
 const labelLengthMax = 12;
 
-export interface MemberGraphProps {
+interface MemberGraphProps {
   readonly members: readonly MemberView[];
   readonly lostLinks: (member: MemberView) => readonly MemberView[] | undefined;
 }

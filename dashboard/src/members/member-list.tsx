@@ -15,7 +15,7 @@ import { RoleBadge } from "./role-badge.js";
 
 const shownHappenings = 6;
 
-export interface MembersProps {
+interface MembersProps {
   readonly cluster: ClusterView;
   /** Undefined until it is loaded. */
   readonly history: History | undefined;

@@ -2,7 +2,7 @@
 import { type MemberView, shownName } from "../../../src/diagnosis/cluster-view.js";
 import type { History, Sample } from "./load-sample.js";
 
-export interface ClusterEvent {
+interface ClusterEvent {
   readonly atMs: number;
   readonly text: string;
 }

@@ -68,7 +68,7 @@ const charts: readonly Chart[] = [
   },
 ];
 
-export interface LoadViewProps {
+interface LoadViewProps {
   readonly members: readonly MemberView[];
   readonly history: PolledValue<History>;
 }

@@ -71,7 +71,7 @@ interface JsonCertificates {
   };
 }
 
-export interface MemberWork {
+interface MemberWork {
   /** The load since the previous answer; undefined for the first one. */
   readonly pace: MemberPace | undefined;
   /** Prefixes, users and addresses. */

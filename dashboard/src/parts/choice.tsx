@@ -1,6 +1,6 @@
 import { useId } from "preact/hooks";
 
-export interface ChoiceProps<Value extends string> {
+interface ChoiceProps<Value extends string> {
   /** The name of the choice, for screen readers. */
   readonly label: string;
   readonly options: Readonly<Record<Value, string>>;

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 
-export interface DialogButtonProps {
+interface DialogButtonProps {
   /** The text of the button, ending in "…". */
   readonly label: string;
   /** The dialog, with the state of its fields: that begins again each time. */

@@ -3,7 +3,7 @@ import type { ComponentChildren } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Notice } from "./states.js";
 
-export interface DialogProps {
+interface DialogProps {
   readonly title: string;
   /** Escape was pressed, or the dialog closed itself. Remove it then. */
   readonly onClose: () => void;
@@ -27,7 +27,7 @@ export function Dialog({ title, onClose, children }: DialogProps) {
   );
 }
 
-export interface QuestionProps {
+interface QuestionProps {
   /** A question, such as "Remove the history?" */
   readonly title: string;
   /** The consequences: what is lost, how much, and for whom. */
@@ -81,7 +81,7 @@ export function Question(props: QuestionProps) {
   );
 }
 
-export interface AskFirstProps extends Omit<QuestionProps, "onClose"> {
+interface AskFirstProps extends Omit<QuestionProps, "onClose"> {
   /** The text of the button on the page, ending in "…". */
   readonly label: string;
 }

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useId } from "preact/hooks";
 
-export interface PageProps {
+interface PageProps {
   /** Heading of the page, and title of the browser's tab. */
   readonly title: string;
   readonly about?: ComponentChildren;
@@ -30,7 +30,7 @@ export function Page({ title, about, actions, children }: PageProps) {
   );
 }
 
-export interface CardProps {
+interface CardProps {
   readonly title: string;
   /** Stands at the right of the title. */
   readonly aside?: ComponentChildren;

@@ -59,7 +59,7 @@ export function Loaded<Value>({
   );
 }
 
-export interface MeterProps {
+interface MeterProps {
   readonly label: string;
   readonly value: number;
   readonly max: number;

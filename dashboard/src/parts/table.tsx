@@ -11,7 +11,7 @@ export interface Column<Row> {
   readonly sortBy?: (row: Row) => number | string;
 }
 
-export interface TableProps<Row> {
+interface TableProps<Row> {
   /** What the table lists, for screen readers. */
   readonly label: string;
   /** The first column names the row. */

@@ -6,7 +6,7 @@ import { onSession, type Session, session } from "../api/session.js";
 import { Card, Page } from "../parts/page.js";
 import { Notice } from "../parts/states.js";
 
-export function useSession(): Session {
+function useSession(): Session {
   const [shown, setShown] = useState(session);
   useEffect(() => {
     // It can have changed since the first look.

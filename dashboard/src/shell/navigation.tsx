@@ -3,7 +3,7 @@ import { useEffect, useState } from "preact/hooks";
 import { Icon } from "../parts/icon.js";
 import { groups, type Panel } from "./panels.js";
 
-export interface NavigationProps {
+interface NavigationProps {
   readonly current: Panel;
   readonly onShortcuts: () => void;
 }

@@ -126,7 +126,7 @@ function numberOf(text: string | undefined): number | undefined {
 }
 
 /** The maxima of a limit. An undefined field means no limit. */
-export interface Maxima {
+interface Maxima {
   readonly keys?: number | undefined;
   readonly bytes?: number | undefined;
   readonly requests_per_second?: number | undefined;

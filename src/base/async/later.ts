@@ -92,7 +92,7 @@ export class Later<Value> implements PromiseLike<Value> {
 }
 
 /** Hears how work has ended. `error`: undefined after a success. */
-export type EndListener = (error: unknown, value?: unknown) => void;
+type EndListener = (error: unknown, value?: unknown) => void;
 
 /** Does the work and returns its result. `ended` is called when that is known, also if it comes later. */
 export function runWithEndListener<Result>(work: () => Result, ended: EndListener): Result {

@@ -8,7 +8,7 @@
 import type { Steps } from "../async/steps.js";
 import { limits } from "../limits.js";
 
-export interface StepSortOptions<Item> {
+interface StepSortOptions<Item> {
   /** Items that are equal stay in the order in which they came. */
   readonly compare: (a: Item, b: Item) => number;
   /** Only the first items are kept. */

@@ -4,7 +4,7 @@
  */
 import type { GrpcCode } from "../grpc-code.js";
 
-export type ErrorDetail =
+type ErrorDetail =
   | {
       readonly code: PlainErrorCode;
       /** True if the request certainly had no effect, so that the client may repeat it at another member. */

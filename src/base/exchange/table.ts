@@ -13,7 +13,7 @@ export function tableRow(cells: readonly string[], separator: string): string {
   return written.join(separator);
 }
 
-export interface TableDialect {
+interface TableDialect {
   /** The character between the cells. */
   readonly separator: string;
   /** True if spaces around a cell are layout, as in "key, value". In RFC 4180 they belong to the cell. */
@@ -21,7 +21,7 @@ export interface TableDialect {
 }
 
 /** "blank": only separators and unquoted spaces. "open": a quoted cell continues in the next line. */
-export type TableLine = readonly string[] | "blank" | "open" | "invalid";
+type TableLine = readonly string[] | "blank" | "open" | "invalid";
 
 /** Reads a table line by line. */
 export class TableReader {

@@ -8,7 +8,7 @@
  */
 import { GoValueError } from "./values.js";
 
-export type UrlScheme = "http" | "https" | "unix" | "unixs";
+type UrlScheme = "http" | "https" | "unix" | "unixs";
 
 export interface AddressUrl {
   readonly scheme: UrlScheme;

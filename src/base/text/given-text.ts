@@ -22,7 +22,7 @@ function markOf(bytes: Uint8Array) {
   return marks.find((mark) => mark.bytes.every((byte, at) => bytes[at] === byte));
 }
 
-export interface GivenText {
+interface GivenText {
   /** The text without a byte-order mark. Each line ends with "\n". */
   readonly text: string;
   /** True if the file has another encoding. U+FFFD then replaces the bytes that are not valid. */

@@ -10,7 +10,7 @@ const formats = new Map([
   [".tsv", tableFormat("\t")],
 ]);
 
-export interface NamedFormat {
+interface NamedFormat {
   readonly format: ExportFormat;
   readonly isCompressed: boolean;
   /** A note for the user if the extension suggests another format. It is no error, because an import reads the file under any name. */

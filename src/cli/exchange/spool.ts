@@ -76,7 +76,7 @@ export class Spool {
   }
 }
 
-export interface SpooledPair {
+interface SpooledPair {
   readonly key: string;
   readonly value?: Uint8Array | undefined;
 }

@@ -4,7 +4,7 @@ import { CliFailure, ExitCode } from "../failure.js";
 import { outputFormats } from "../global-flags.js";
 import type { Printable, Render } from "./printable.js";
 
-export type OutputFormat = (typeof outputFormats)[number];
+type OutputFormat = (typeof outputFormats)[number];
 
 export interface Printer {
   readonly format: OutputFormat;

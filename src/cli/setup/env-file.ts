@@ -3,7 +3,7 @@
  * also says which lines do not mean there what they mean in a shell. systemd drops such a line or takes it literally, without a word.
  */
 
-export interface EnvFile {
+interface EnvFile {
   /** The variables that a service gets from the file. */
   readonly variables: ReadonlyMap<string, string>;
   /** The file's faults, such as "line 3 …". They quote no value. */

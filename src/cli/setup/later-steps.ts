@@ -91,7 +91,7 @@ function appFolders(draft: Draft): readonly string[] {
   return appsIn(draft).map((name) => draft.pathOf(`apps/${name}`));
 }
 
-export interface AppliedChange {
+interface AppliedChange {
   readonly before: Plan;
   readonly after: Plan;
   /** Undefined unless a rotation waits. */

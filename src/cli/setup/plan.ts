@@ -83,7 +83,7 @@ export function appOf(user: string): string {
   return user.replace(/@[\da-f]{8}$/, "");
 }
 
-export const usualPort = 2379;
+const usualPort = 2379;
 export const portOffsets = { client: 0, peer: 1, metrics: 2 } as const;
 const portCount = Object.keys(portOffsets).length;
 
@@ -155,7 +155,7 @@ export function parseService(name: string): Host {
 }
 
 /** True if two members there would need the same port. */
-export function portsCollide(one: Host, other: Host): boolean {
+function portsCollide(one: Host, other: Host): boolean {
   return one.address === other.address && Math.abs(one.port - other.port) < portCount;
 }
 

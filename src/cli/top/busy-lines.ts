@@ -8,7 +8,7 @@ import type { Line, Part } from "./lines.js";
 const halfWidthMin = 30;
 const rateWidth = 9;
 
-export interface BusyLists {
+interface BusyLists {
   readonly prefixes: readonly BusyName[];
   readonly users: readonly BusyName[];
 }

@@ -36,7 +36,7 @@ export const firstState: TopState = {
   isPaused: false,
 };
 
-export interface ScreenSize {
+interface ScreenSize {
   readonly columns: number;
   readonly rows: number;
 }

@@ -9,7 +9,7 @@ const gap = "  ";
 /** "99.9 ms". A table whose columns move with each look is hard to read. */
 const numberWidthMin = 7;
 
-export interface TableOptions {
+interface TableOptions {
   readonly sortedBy: Column;
   readonly isReversed: boolean;
   /** The id of the chosen member. */

@@ -28,7 +28,7 @@ export interface Capacity<Call> {
   start(call: Call, nowMs: number): number;
 }
 
-export interface QueueEvents<Call> {
+interface QueueEvents<Call> {
   /** The call is not in the queue, and has had no effect. */
   refused(call: Call): void;
   /** A call has left the queue after this time, to start or as refused. */

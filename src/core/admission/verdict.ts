@@ -31,7 +31,7 @@ export interface RefusalSeries {
   readonly untilMs: number;
 }
 
-export interface WaitForecast {
+interface WaitForecast {
   readonly nowMs: number;
   /** The forecast for a call that has just arrived; 0 when it is first. */
   readonly waitMs: number;

@@ -27,7 +27,7 @@ import type { ApplyResult } from "./result.js";
 
 type AuthField = (typeof RequestField)[Extract<keyof typeof RequestField, `Auth${string}`>];
 
-export interface AuthEntry {
+interface AuthEntry {
   readonly field: AuthField;
   readonly body: Uint8Array;
   readonly identity: Identity;

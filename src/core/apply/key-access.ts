@@ -24,7 +24,7 @@ import type { KeyList } from "../mvcc/key-index/indexed-keys.js";
 import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from "../mvcc/requests.js";
 import type { MvccStore } from "../mvcc/store.js";
 
-export interface KeyAccessDeps {
+interface KeyAccessDeps {
   readonly auth: AuthStore;
   readonly leases: Pick<LeaseTable, "all" | "find">;
   readonly store: Pick<MvccStore, "leased">;

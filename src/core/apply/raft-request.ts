@@ -84,7 +84,7 @@ const headerAuthRevisionField = 3;
 const legacyIdField = 1;
 
 /** A request as a member writes it. */
-export interface ProposedRequest {
+interface ProposedRequest {
   /** Unique in the cluster; 0 where no caller waits. */
   readonly id: RequestId;
   /** Who asked for it. The permissions are checked once more when the entry is applied. */

@@ -22,7 +22,7 @@ import { changedByTxn, countInSpan, countInTxn, keysOfTxn } from "./txn-keys.js"
  * replication role. "nothing": it changes nothing that lasts. A login is such a request: each cluster with the store takes its own ones,
  * and also knows those of the primary.
  */
-export type Concern = "store" | "members" | "nothing";
+type Concern = "store" | "members" | "nothing";
 
 /** How to read the keys of a request, and nothing else of it: the audit log and the log of slow requests never show a value. */
 interface RequestKeys {
@@ -37,7 +37,7 @@ export interface CountedState {
   readonly leases: LeaseTable;
 }
 
-export interface RequestRow {
+interface RequestRow {
   readonly concerns: Concern | ((body: Uint8Array) => Concern);
   readonly keys: RequestKeys | "none";
   /** Estimates how many keys a request touches, if it may take long. Many keys take several steps. */

@@ -35,7 +35,7 @@ export const usageLimitsKey = "limit/all";
 
 export type Subject = NonNullable<UsageLimit["subject"]>;
 
-export interface UsageLimitsDeps {
+interface UsageLimitsDeps {
   readonly records: StateRecords;
   readonly auth: AuthStore;
   readonly store: MvccStore;

@@ -6,7 +6,7 @@ import type { MemberId, RequestId } from "../../base/brand.js";
 import { utf8Text } from "../../base/bytes.js";
 import { ProtoError, ProtoReader, wireBytes } from "../../base/protobuf/protowire.js";
 
-export type V2Change =
+type V2Change =
   | {
       readonly kind: "attributes";
       readonly memberId: MemberId;
@@ -16,7 +16,7 @@ export type V2Change =
   | { readonly kind: "clusterVersion"; readonly version: string }
   | { readonly kind: "nothing" };
 
-export interface V2Request {
+interface V2Request {
   readonly id: RequestId;
   readonly change: V2Change;
 }

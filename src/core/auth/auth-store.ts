@@ -50,7 +50,7 @@ const roleCodec = {
   listBytes: ({ permissions }: Role) => itemBytes * permissions.length,
 };
 
-export interface AuthStoreDeps {
+interface AuthStoreDeps {
   readonly shares: Pick<MemoryShares, "grantsCacheBytesMax">;
   readonly records: StateRecords;
   /** The logged-in users of this member. They end with the state that they were made in. */

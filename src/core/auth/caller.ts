@@ -38,7 +38,7 @@ export interface ClientCall {
   readonly account?: { readonly heldBytes: number };
 }
 
-export interface OneStepCall {
+interface OneStepCall {
   readonly way: "grpc" | "json";
   metadata(key: string): string | undefined;
 }

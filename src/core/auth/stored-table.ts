@@ -11,7 +11,7 @@ interface Row<Item> {
   readonly memoryBytes: number;
 }
 
-export interface RecordCodec<Item> {
+interface RecordCodec<Item> {
   readonly encode: (item: Item) => Uint8Array;
   readonly decode: (bytes: Uint8Array) => Item;
   /** The memory of its list of roles or permissions, beside their names and keys. */

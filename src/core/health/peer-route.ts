@@ -39,7 +39,7 @@ export interface RouteTimers {
   readonly electionTicks: number;
 }
 
-export interface PeerRouteDeps {
+interface PeerRouteDeps {
   /** The members that can relay for this one now. */
   readonly relays: () => readonly MemberId[];
   /** True if this member's own connections to the peer stand. */

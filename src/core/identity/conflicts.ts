@@ -24,7 +24,7 @@ export interface Conflict {
 
 type ConflictSide = Pick<ClusterDirectory, "members" | "origin" | "isOutdated">;
 
-export interface ConflictSides {
+interface ConflictSides {
   /** What the member with the other data answers. Undefined while it is silent. */
   readonly single: ConflictSide | undefined;
   /** What its peers answer. */

@@ -29,7 +29,7 @@ export interface StoredWatermarks {
 }
 
 /** A peer that calls this member, or one that has answered at its peer URL. */
-export type WatermarkSource = "caller" | "answer";
+type WatermarkSource = "caller" | "answer";
 
 const refusal = 'the member has started on an old copy of its volume; see "quorate why"';
 

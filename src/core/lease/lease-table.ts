@@ -18,7 +18,7 @@ import type { LeaseMetrics } from "./lease-metrics.js";
 
 export const leasePrefix = "lease/";
 
-export interface LeaseTableDeps {
+interface LeaseTableDeps {
   readonly records: StateRecords;
   readonly metrics: LeaseMetrics;
 }

@@ -47,7 +47,7 @@ export function decodeLease(bytes: Uint8Array): Lease {
   return lease;
 }
 
-export interface ElectionTiming {
+interface ElectionTiming {
   readonly electionTicks: number;
   readonly heartbeatMs: number;
 }

@@ -19,7 +19,7 @@ import type { RaftNode } from "../raft/node.js";
 import { type Entry, EntryType } from "../raft/types.js";
 import type { ReplicatedState } from "./replicated-state.js";
 
-export interface AppliedConfChange extends AppliedRequest {
+interface AppliedConfChange extends AppliedRequest {
   readonly field: 0;
 }
 

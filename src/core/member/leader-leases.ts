@@ -36,7 +36,7 @@ import type { ReadTicket } from "./events.js";
 import type { ReadTable } from "./reads.js";
 import { RenewalWindow } from "./renewal-window.js";
 
-export interface LeaderLeasesOptions {
+interface LeaderLeasesOptions {
   /** Time that a new leader adds to every lease, ms: an election timeout. */
   readonly extendMs: number;
 }
@@ -57,7 +57,7 @@ export function isDistant(roundTripMs: number): boolean {
   return roundTripMs > sureMsMax;
 }
 
-export interface LeaderLeasesDeps {
+interface LeaderLeasesDeps {
   readonly raft: RaftNode;
   readonly reads: ReadTable;
   /** False if checkpoints are switched off, and while an etcd member is there or comes in. */

@@ -39,7 +39,7 @@ export interface StateStore extends StateRecords {
   seal(applied: AppliedPosition): void;
 }
 
-export interface ReplicatedStateDeps {
+interface ReplicatedStateDeps {
   readonly records: StateStore;
   readonly mvcc: MvccStore;
   readonly leases: LeaseTable;

@@ -27,7 +27,7 @@ export function versionBelow(version: string): string {
   return `${major}.${minor - 1}.0`;
 }
 
-export interface ClusterVersionInputs {
+interface ClusterVersionInputs {
   readonly current: string;
   /** The releases of all members. */
   readonly releases: readonly string[];

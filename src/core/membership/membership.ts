@@ -43,7 +43,7 @@ export interface Roles {
 }
 
 /** What a member writes into the log when it starts. */
-export interface PublishedAttributes extends Pick<MemberRecord, "name" | "clientUrls"> {
+interface PublishedAttributes extends Pick<MemberRecord, "name" | "clientUrls"> {
   /** Index of the entry that says that the member runs etcd; 0: it does not. */
   readonly etcdSince: Index;
 }

@@ -147,7 +147,7 @@ export function headOf(pair: Uint8Array): Uint8Array {
 }
 
 /** What a hash needs to know of a stored pair. */
-export interface PairSum {
+interface PairSum {
   readonly sizeBytes: number;
   readonly checksum: number;
 }

@@ -14,7 +14,7 @@ import type { JoinAnswer, JoinRequest } from "../self-managed/join.js";
 import type { Origin } from "../timelines/identity.js";
 import type { DiskHeadroom } from "./disk-headroom.js";
 
-export interface PeerRpcs {
+interface PeerRpcs {
   /** Sent to the leader. The answer has one outcome for each lease, in order. */
   readonly renewLeases: Rpc<readonly LeaseId[], readonly RenewalOutcome[]>;
   /** Sent to the leader, which alone knows the time that is left. "gone": there is no such lease. */
@@ -89,7 +89,7 @@ export interface SpaceReport extends Pick<DiskHeadroom, "clientRoomBytes" | "del
   readonly applied: Index;
 }
 
-export interface LeaseTimesRequest {
+interface LeaseTimesRequest {
   readonly lease: LeaseId;
   /** True: list the keys of the lease. */
   readonly keys: boolean;

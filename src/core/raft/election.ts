@@ -11,7 +11,7 @@ import { EntryType } from "./types.js";
  * - election: a real election.
  * - transfer: a real election that the leader requested, so voters ignore the leader's lease.
  */
-export type CampaignKind = "preElection" | "election" | "transfer";
+type CampaignKind = "preElection" | "election" | "transfer";
 
 /** True if this member may start an election: it is a voter, and no snapshot waits to replace its log. */
 export function isPromotable(state: RaftState): boolean {

@@ -120,7 +120,7 @@ export interface ReadIndexMessage extends Envelope {
   readonly context: Uint8Array;
 }
 
-export interface ReadIndexResponse extends Envelope {
+interface ReadIndexResponse extends Envelope {
   readonly type: "MsgReadIndexResp";
   readonly index: Index;
   readonly context: Uint8Array;

@@ -5,7 +5,7 @@
 import type { Index, MemberId } from "../../base/brand.js";
 
 /** The last index where a voter's log is known to match the leader's; undefined when unknown. */
-export type AckedIndex = (voter: MemberId) => Index | undefined;
+type AckedIndex = (voter: MemberId) => Index | undefined;
 export type VoteResult = "pending" | "lost" | "won";
 
 /**

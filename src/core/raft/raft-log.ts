@@ -14,7 +14,7 @@ export interface EntryId {
 }
 
 /** Consecutive entries of an append message. `prev` is the entry before the first of them. */
-export interface LogSlice {
+interface LogSlice {
   readonly prev: EntryId;
   readonly entries: readonly Entry[];
 }

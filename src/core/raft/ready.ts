@@ -32,11 +32,11 @@ export interface LastReadyState {
   readonly hardState: HardState;
 }
 
-export function sameSoftState(a: SoftState, b: SoftState): boolean {
+function sameSoftState(a: SoftState, b: SoftState): boolean {
   return a.leader === b.leader && a.role === b.role;
 }
 
-export function sameHardState(a: HardState, b: HardState): boolean {
+function sameHardState(a: HardState, b: HardState): boolean {
   return a.term === b.term && a.vote === b.vote && a.commit === b.commit;
 }
 

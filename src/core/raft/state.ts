@@ -30,7 +30,7 @@ export interface SoftState {
 }
 
 /** Why a proposal was not appended. The caller may retry, except after "removed" and "malformed". */
-export type DropReason = "noLeader" | "transferring" | "removed" | "uncommittedBytes" | "malformed";
+type DropReason = "noLeader" | "transferring" | "removed" | "uncommittedBytes" | "malformed";
 
 export type ProposeOutcome =
   | { readonly kind: "accepted" }
@@ -82,7 +82,7 @@ export interface Leadership {
 }
 
 /** The state of early-commit.ts; cleared at each change of role or term. */
-export interface EarlyCommit {
+interface EarlyCommit {
   /** The leader has the entries up to here on disk, and may let followers commit them. 0 at a follower. */
   announceable: Index;
   /** The highest such index that the leader has sent. At a follower: that it has received, as far as its log matches the leader's. */

@@ -21,7 +21,7 @@
 import { haveDiverged, type TermSpan } from "../identity/term-spans.js";
 import { type History, locate, positionOf } from "./timelines.js";
 
-export type Relation = "same" | "ancestor" | "descendant" | "branch" | "unrelated";
+type Relation = "same" | "ancestor" | "descendant" | "branch" | "unrelated";
 
 /** The data directories that have shared one Raft log (core/identity/lineage.ts). */
 export interface Origin {

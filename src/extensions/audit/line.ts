@@ -14,7 +14,7 @@ export type BytesText = string | { readonly base64: string };
 /** The log can be limited to the beginning of long keys. */
 export type KeyText = BytesText | { readonly startsWith: BytesText };
 /** `to` is excluded; without it, the range has all keys from `from` on. */
-export type RangeText = { readonly from: KeyText; readonly to?: KeyText };
+type RangeText = { readonly from: KeyText; readonly to?: KeyText };
 /** One key or a range. */
 export type KeysText = KeyText | RangeText;
 

@@ -25,7 +25,7 @@ import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
 import type { RestoreTarget } from "./candidates.js";
 import type { Batch } from "./storage/segment-format.js";
 
-export interface ReplayOptions {
+interface ReplayOptions {
   readonly until: RestoreTarget;
   /** Where the log of the new member begins. */
   readonly snapshotRecord: SnapshotRecord;

@@ -16,7 +16,7 @@ import { pointAfter, RepeatedTimes, type RestorePoint, type RoughInterval } from
 import { type Archive, readEach } from "./storage/archive.js";
 import { openArchive } from "./storage/open-archive.js";
 
-export interface RestorableRange {
+interface RestorableRange {
   readonly from: RestorePoint;
   readonly to: RestorePoint;
   /** Why the states right after `to` cannot be restored; undefined if the backups just end there. */

@@ -34,7 +34,7 @@ export interface RestoreOptions {
   readonly readsObjects?: boolean;
 }
 
-export interface RestoreResult extends RestoredCluster, RestorePoint, Pick<ReplayResult, "verified"> {
+interface RestoreResult extends RestoredCluster, RestorePoint, Pick<ReplayResult, "verified"> {
   /** Set if the target is a time in such an interval. */
   readonly rough: RoughInterval | undefined;
 }

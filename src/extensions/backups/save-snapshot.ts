@@ -9,7 +9,7 @@ import { type ClusterBackupsDeps, caller, type OwnSeries } from "./cluster-backu
 import type { LogArchiver, LogArchiverDeps } from "./log-archiver.js";
 import { transferProgress } from "./progress.js";
 
-export interface SnapshotDeps
+interface SnapshotDeps
   extends Pick<ClusterBackupsDeps, "archive" | "logger">,
     Omit<LogArchiverDeps, "failed"> {
   readonly upkeep: Pick<Upkeep, "openStore">;

@@ -9,7 +9,7 @@ import { connectionIdentity } from "../../http2/tls/connection-identity.js";
 import type { Member } from "../../member/contract.js";
 import type { Endpoint } from "../../net/api/http/health.js";
 
-export interface DashboardOptions {
+interface DashboardOptions {
   /** Offer nothing that changes the cluster. Users and their permissions are what prevents it. */
   readonly readOnly: boolean;
   /** index.html, app.js, worker.js and style.css */

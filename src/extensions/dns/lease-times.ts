@@ -6,7 +6,7 @@ import type { LeaseId } from "../../base/brand.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { dnsLimits } from "./limits.js";
 
-export interface LeaseTimesDeps {
+interface LeaseTimesDeps {
   readonly clock: Pick<Clock, "monotonicMs" | "after">;
   /** Asks for the time left. The answers come to `learn`, if there are any. */
   readonly ask: (leases: readonly LeaseId[]) => void;

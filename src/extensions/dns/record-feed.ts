@@ -20,7 +20,7 @@ import { unlimitedAccount } from "../../memory/budget.js";
 import { KeyEventReader } from "../../net/api/watch/key-events.js";
 import type { FeedMessage, RecordChange } from "./records.js";
 
-export interface RecordFeedDeps {
+interface RecordFeedDeps {
   readonly member: Pick<Member, "keys">;
   readonly clock: Pick<Clock, "after">;
   readonly logger: Logger;

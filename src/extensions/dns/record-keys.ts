@@ -27,7 +27,7 @@ export function nameOfKey(prefix: string, key: string): string | undefined {
 }
 
 /** What a query with wildcards asks for. */
-export interface WildcardSearch {
+interface WildcardSearch {
   /** The key above all keys that can match. */
   readonly above: string;
   /** `key` is below `above`. */

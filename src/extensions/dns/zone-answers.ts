@@ -10,7 +10,7 @@ import {
 } from "./lookup.js";
 import { emptyReply, type Question, type Reply, ResponseCode } from "./message.js";
 
-export interface ZoneAnswersDeps extends LookupDeps {
+interface ZoneAnswersDeps extends LookupDeps {
   /** Seconds since 1970. */
   nowSeconds(): number;
 }

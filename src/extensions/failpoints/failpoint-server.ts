@@ -59,7 +59,7 @@ async function listen(address: string, handler: RequestHandler): Promise<Server>
 
 type RequestHandler = (request: IncomingMessage, response: ServerResponse) => void;
 
-export function failpointHandler(switchboard: FailpointSwitchboard): RequestHandler {
+function failpointHandler(switchboard: FailpointSwitchboard): RequestHandler {
   return (request, response) => {
     const key = (request.url ?? "/").slice(1);
     switch (request.method) {

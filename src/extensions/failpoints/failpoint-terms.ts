@@ -9,14 +9,14 @@
  */
 import { parseDurationMs } from "../../base/go/values.js";
 
-export type FailpointStepAction =
+type FailpointStepAction =
   | { readonly kind: "off" }
   | { readonly kind: "panic"; readonly message: string | undefined }
   | { readonly kind: "sleep"; readonly durationMs: number }
   | { readonly kind: "return"; readonly value: string }
   | { readonly kind: "print" };
 
-export type FailpointCondition =
+type FailpointCondition =
   /** Holds the first `times` times, then never again. */
   | { readonly kind: "count"; readonly times: number }
   | { readonly kind: "probability"; readonly fraction: number };

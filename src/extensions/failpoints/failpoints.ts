@@ -42,7 +42,7 @@ export const processEffects: FailpointEffects = {
   random: Math.random,
 };
 
-export type FailpointFailure = "does not exist" | "is disabled" | "could not parse terms";
+type FailpointFailure = "does not exist" | "is disabled" | "could not parse terms";
 
 /** A failpoint could not be set, read or cleared. The texts are those of gofail. */
 export class FailpointError extends Error {

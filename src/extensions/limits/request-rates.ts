@@ -34,7 +34,7 @@ interface Bucket {
   filledMs: number;
 }
 
-export interface RequestRatesDeps {
+interface RequestRatesDeps {
   readonly clock: Pick<Clock, "monotonicMs">;
   readonly registry: MetricRegistry;
 }

@@ -18,7 +18,7 @@ export interface BusyName {
   readonly perSecond: number;
 }
 
-export interface BusyNamesAnswer {
+interface BusyNamesAnswer {
   readonly prefixes: readonly BusyName[];
   readonly users: readonly BusyName[];
   readonly addresses: readonly BusyName[];

@@ -5,7 +5,7 @@ import type { Logger } from "../../base/logger.js";
 import { ConfigError } from "../../server/flags/config-error.js";
 import { type DnsLookups, srvUrls } from "../../server/start/discovery/dns-discovery.js";
 
-export interface EndpointConfig {
+interface EndpointConfig {
   /** "host:port" or a URL. */
   readonly endpoints: readonly string[];
   /** The SRV records that name the members. Undefined: `endpoints` are used. */

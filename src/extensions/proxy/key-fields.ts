@@ -62,7 +62,7 @@ export const keyFields: Readonly<Record<string, Readonly<Record<string, KeyField
 };
 
 /** Maps a field number to what the field holds, or to the nested message that contains keys. */
-export type KeyFields = ReadonlyMap<number, KeyFieldKind | DescMessage>;
+type KeyFields = ReadonlyMap<number, KeyFieldKind | DescMessage>;
 
 /** The fields of a message in which a namespace changes something. */
 export const keyFieldsOf = oncePerObject((type: DescMessage): KeyFields => {

@@ -19,7 +19,7 @@ import { airlockFolder, airlockPrefix } from "./rules/semaphore.js";
 import { type Refusal, returnSlot, type SlotContext, takeSlot } from "./rules/slots.js";
 import type { RebootSettings } from "./settings.js";
 
-export type FleetLockOptions = Pick<RebootSettings, "groups" | "user">;
+type FleetLockOptions = Pick<RebootSettings, "groups" | "user">;
 
 export class UnknownGroupError extends Error {
   override readonly name = "UnknownGroupError";

@@ -2,7 +2,7 @@
 import { createHmac } from "node:crypto";
 import { readFileSync } from "node:fs";
 
-export interface MachineIds {
+interface MachineIds {
   /** Zincati makes it of the machine id, which may stay secret then (sd_id128_get_machine_app_specific, systemd). */
   readonly zincati: string;
   /** Locksmith sends the machine id itself. */

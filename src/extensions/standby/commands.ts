@@ -41,7 +41,7 @@ import type { Switchover } from "./switchover.js";
 /** The timeout of each call to the other cluster. */
 const timeoutMs = 3_000;
 
-export interface CommandsDeps extends TimelineDeps, Pick<StandbyPorts, "connect"> {
+interface CommandsDeps extends TimelineDeps, Pick<StandbyPorts, "connect"> {
   readonly conditions: Conditions;
   readonly roles: RoleMachine;
   readonly source: Source;

@@ -1,7 +1,7 @@
 /** Waits for the state of a member without polling: conditions are tested after each turn, and when a part reports a change. */
 import type { Clock } from "../../core/ports/clock.js";
 
-export interface WaitLimits {
+interface WaitLimits {
   readonly signal?: AbortSignal | undefined;
   readonly limitMs?: number;
 }

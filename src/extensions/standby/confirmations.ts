@@ -7,7 +7,7 @@ import { locate, type Position, positionOf } from "../../core/timelines/timeline
 import type { Member } from "../../member/contract.js";
 import { Conditions } from "./conditions.js";
 
-export interface ConfirmationsDeps {
+interface ConfirmationsDeps {
   readonly member: Member;
   readonly clock: Clock;
   readonly conditions: Conditions;

@@ -60,7 +60,7 @@ function historyOf({ histories, header }: StandbyStatusResponse): History {
   return { timelines: histories, revision: Number(header?.revision ?? 0n) };
 }
 
-export interface FenceDeps extends TimelineDeps {
+interface FenceDeps extends TimelineDeps {
   readonly roles: Pick<RoleMachine, "sites" | "flaggedSite">;
   readonly own: () => SiteState;
 }

@@ -23,7 +23,7 @@ export interface Progress {
   wholeBytes: number;
 }
 
-export interface FullResyncDeps extends Pick<StandbyPorts, "openLog"> {
+interface FullResyncDeps extends Pick<StandbyPorts, "openLog"> {
   readonly source: Pick<Source, "follow" | "take">;
   /** Opens the standby's current store. */
   readonly openOld: () => Promise<StoreView>;

@@ -27,7 +27,7 @@ export interface Failure {
   readonly error: Error;
 }
 
-export interface SurveyDeps extends Pick<StandbyPorts, "connect"> {
+interface SurveyDeps extends Pick<StandbyPorts, "connect"> {
   readonly clock: Clock;
 }
 

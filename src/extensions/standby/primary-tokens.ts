@@ -28,7 +28,7 @@ interface Session {
   usedMs: number;
 }
 
-export interface PrimaryTokensDeps {
+interface PrimaryTokensDeps {
   readonly member: Pick<Member, "access">;
   readonly issuer: () => Forwarder | undefined;
   readonly clock: Pick<Clock, "monotonicMs" | "nowMs">;

@@ -42,7 +42,7 @@ const awayMsMin = 3_000;
 /** Entries that a standby replicates in a few seconds. */
 const behindMin = 20_000;
 
-export interface PrimaryDeps extends TimelineDeps {
+interface PrimaryDeps extends TimelineDeps {
   readonly conditions: Conditions;
 }
 

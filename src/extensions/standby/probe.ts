@@ -26,7 +26,7 @@ const pauseMs = { answer: 1_000, failure: 200 } as const;
 /** A site that is silent for so long is reported. Its connection stays, so a slow one answers a later call. */
 const timeoutMs = 5_000;
 
-export interface ProbeDeps extends Pick<StandbyPorts, "connect"> {
+interface ProbeDeps extends Pick<StandbyPorts, "connect"> {
   readonly member: Member;
   readonly clock: Clock;
   readonly conditions: Conditions;

@@ -48,7 +48,7 @@ const reconnectMs = 50;
 /** The disks of this standby have no space for more data. */
 class NoSpaceError extends Error {}
 
-export interface ReplicatorDeps extends Pick<StandbyPorts, "openLog"> {
+interface ReplicatorDeps extends Pick<StandbyPorts, "openLog"> {
   readonly member: Member;
   readonly clock: Pick<Clock, "nowMs">;
   readonly conditions: Conditions;

@@ -37,7 +37,7 @@ const clocksDifferMsMax = 1_000;
 /** The share of a quota from which `why` warns about this cluster's own. */
 const fullShare = 0.8;
 
-export interface RisksDeps extends Pick<StandbyPorts, "connect"> {
+interface RisksDeps extends Pick<StandbyPorts, "connect"> {
   readonly member: Member;
   readonly clock: Clock;
   readonly roles: Pick<RoleMachine, "role" | "sites" | "probedSites">;

@@ -28,7 +28,7 @@ import {
 /** A task ends soon after its signal aborts. If it rejects, the member stops. */
 export type Tasks = Readonly<Record<Task, (signal: AbortSignal) => Promise<void>>>;
 
-export interface RoleMachineDeps {
+interface RoleMachineDeps {
   readonly member: Member;
   readonly clock: Clock;
   readonly conditions: Conditions;

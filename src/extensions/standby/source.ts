@@ -73,7 +73,7 @@ export interface Source {
 
 export type SourceSettings = Pick<StandbySettings, "urls" | "connect" | "isPractice">;
 
-export interface ClusterSourceDeps extends Pick<StandbyPorts, "connect"> {
+interface ClusterSourceDeps extends Pick<StandbyPorts, "connect"> {
   readonly remembered: () => RememberedPrimary;
   readonly clock: Clock;
 }

@@ -26,7 +26,7 @@ export const standbyMetrics = {
   ),
 };
 
-export interface StatusDeps extends Pick<StandbyPorts, "findFile"> {
+interface StatusDeps extends Pick<StandbyPorts, "findFile"> {
   readonly member: Member;
   readonly clock: Clock;
   readonly roles: RoleMachine;

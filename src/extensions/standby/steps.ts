@@ -9,7 +9,7 @@ import type { Member } from "../../member/contract.js";
 import { standbyLimits } from "./limits.js";
 
 export type StandbyStep = NonNullable<StandbyEntry["step"]>;
-export type RoleStep = NonNullable<PlaceEntry["step"]>;
+type RoleStep = NonNullable<PlaceEntry["step"]>;
 
 /** Errors: as of `Requests.propose`. */
 export async function writeStep(member: Member, step: StandbyStep, caller: Caller): Promise<void> {

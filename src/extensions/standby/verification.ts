@@ -20,7 +20,7 @@ import { beginToFollow, isUrl } from "./steps.js";
 const caller = "extras/standby";
 const retryMs = { first: 50, max: 500, flag: 5_000 } as const;
 
-export interface VerificationDeps extends TimelineDeps {
+interface VerificationDeps extends TimelineDeps {
   readonly conditions: Conditions;
   readonly roles: Pick<RoleMachine, "dispatch" | "probeFlag" | "yields" | "acceptsWrites">;
   readonly source: Pick<Source, "timelines" | "leave">;

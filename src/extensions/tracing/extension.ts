@@ -60,7 +60,7 @@ export const tracing: Extension = {
   },
 };
 
-export class Tracer {
+class Tracer {
   readonly writes = new TracedWrites(() => performance.now());
 
   constructor(

@@ -27,7 +27,7 @@ export interface Span extends SpanContext {
   readonly error: string | undefined;
 }
 
-export interface ExporterOptions {
+interface ExporterOptions {
   readonly host: string;
   readonly port: number;
   readonly serviceName: string;
@@ -209,10 +209,7 @@ export class SpanExporter {
 }
 
 /** The request has one resource with one scope. */
-export function encodeSpans(
-  spans: readonly Span[],
-  { serviceName, instanceId }: ExporterOptions,
-): Uint8Array {
+function encodeSpans(spans: readonly Span[], { serviceName, instanceId }: ExporterOptions): Uint8Array {
   const attributes = otlpAttributes({
     "service.name": serviceName,
     ...(instanceId === "" ? {} : { "service.instance.id": instanceId }),

@@ -8,7 +8,7 @@ export interface SpanContext {
   readonly spanId: Uint8Array;
 }
 
-export interface Parent extends SpanContext {
+interface Parent extends SpanContext {
   /** True if the client records its own part. */
   readonly isSampled: boolean;
 }

@@ -21,7 +21,7 @@ type Part =
   | "apply";
 
 /** Receives a part that is over. `error`: undefined after a success. */
-export type EndedPart = (name: Part, startedMs: number, endedMs: number, error?: unknown) => void;
+type EndedPart = (name: Part, startedMs: number, endedMs: number, error?: unknown) => void;
 
 interface TracedWrite {
   readonly ended: EndedPart;

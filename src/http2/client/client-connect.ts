@@ -23,7 +23,7 @@ export class HandshakeError extends RpcStatus {
   }
 }
 
-export interface SocketOptions {
+interface SocketOptions {
   readonly tls: ClientTls | undefined;
   readonly sourceFor?: (address: string) => Promise<string | undefined>;
   readonly holdsProcess?: boolean;

@@ -79,7 +79,7 @@ export interface GrpcClientStream {
   cancel(): void;
 }
 
-export interface UnaryOptions {
+interface UnaryOptions {
   /** Undefined: no deadline. */
   readonly timeoutMs: number | undefined;
   readonly metadata: CallMetadata;

@@ -39,7 +39,7 @@ const strikesMax = 2;
  */
 const sweepGapMsMax = 1_000;
 
-export type KeepaliveAction = "none" | "ping" | "close";
+type KeepaliveAction = "none" | "ping" | "close";
 
 export class Keepalive {
   private lastHeardMs: number;

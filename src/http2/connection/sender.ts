@@ -13,7 +13,7 @@ import { ResponseHeaders } from "../grpc/response-headers.js";
 import { http2Limits } from "../limits.js";
 import type { HeaderBlock, Outbox, Stream } from "./stream.js";
 
-export interface SenderDeps {
+interface SenderDeps {
   readonly output: Output;
   /** Waiting data is counted in it. */
   readonly account: MemoryAccount;

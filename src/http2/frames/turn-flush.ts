@@ -3,7 +3,7 @@
  * run for long can call `flushNow` to send the output before.
  */
 
-export interface TurnFlushable {
+interface TurnFlushable {
   flush(): void;
 }
 

@@ -32,7 +32,7 @@ export type ResponseOf<Service extends GeneratedService, Name extends CallName<S
   Service["methods"][Name]["responseType"]
 >;
 
-export type PathOf<
+type PathOf<
   Service extends GeneratedService,
   Name extends CallName<Service>,
 > = `/${Service["fullName"]}/${Service["methods"][Name]["name"]}`;

@@ -45,7 +45,7 @@ export interface CallSession {
   readonly holdBack: (ms: number) => void;
 }
 
-export interface CallDeps {
+interface CallDeps {
   readonly session: CallSession;
   readonly stream: Stream;
   readonly meter: CallMeter;

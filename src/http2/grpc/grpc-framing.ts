@@ -9,7 +9,7 @@ import { RpcStatus, StatusCode } from "../rpc.js";
 export const messagePrefixBytes = 5;
 
 /** Called for each message. `bytes` is overwritten only by the owner of the memory that it was assembled in. */
-export type MessageListener = (bytes: Uint8Array, compressed: boolean) => void;
+type MessageListener = (bytes: Uint8Array, compressed: boolean) => void;
 
 /** Returns memory of exactly this size, in which a message is assembled that arrives in several parts. */
 export type MessageMemory = (sizeBytes: number) => Uint8Array;

@@ -8,7 +8,7 @@ import { http2Limits } from "../limits.js";
 import { DynamicTable, fieldBytes, type HeaderField } from "./hpack-table.js";
 import { decodeHuffman } from "./huffman.js";
 
-export interface DecodedHeaders {
+interface DecodedHeaders {
   /** The fields in the order of the block. Incomplete if `tooLarge`. */
   readonly fields: readonly HeaderField[];
   /** The list exceeds http2Limits.headerListBytesMax. It was still decoded to its end, so that the dynamic table stays correct. */

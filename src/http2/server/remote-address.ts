@@ -1,7 +1,7 @@
 /** Formats the address of a client for the log and for the metadata of its calls. */
 import { isIPv6 } from "node:net";
 
-export interface RemoteEnd {
+interface RemoteEnd {
   readonly remoteAddress?: string | undefined;
   readonly remotePort?: number | undefined;
 }

@@ -21,7 +21,7 @@ import { connectionIdentity } from "../tls/connection-identity.js";
 import { formatRemoteAddress } from "./remote-address.js";
 import type { HttpHandler } from "./server-contract.js";
 
-export interface ServerSessionDeps {
+interface ServerSessionDeps {
   readonly pool: BufferPool;
   readonly socket: Socket;
   readonly service: GrpcService;

@@ -42,7 +42,7 @@ export function alternativeNames(certificate: X509Certificate): {
  * - "node": the rule of Node.js, which also accepts the common name, and partial wildcards such as `etcd-*.example.org`.
  * - "reverse-lookup": etcd's rule for the name of a peer's address. A wildcard stands for any number of labels.
  */
-export type HostRule = "etcd" | "node" | "reverse-lookup";
+type HostRule = "etcd" | "node" | "reverse-lookup";
 
 /** Every check of a host name or an IP address against a certificate is made here. */
 export function isValidForHost(certificate: X509Certificate, host: string, rule: HostRule): boolean {

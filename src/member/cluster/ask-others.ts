@@ -7,7 +7,7 @@ export type PeerReply<Name extends PeerRpc> =
   /** The member is down, cannot be reached, or does not know the RPC. */
   | { readonly id: MemberId; readonly answer: "silent"; readonly error: unknown };
 
-export interface AskOthersDeps {
+interface AskOthersDeps {
   readonly memberId: MemberId;
   readonly members: readonly { readonly id: MemberId }[];
   readonly peers: PeerAsker;

@@ -38,7 +38,7 @@ import { memberIdOf } from "./ids.js";
 
 type Repair = Extract<MemberChange, { readonly kind: "repair" }>;
 /** One change of raft's configuration. */
-export type SingleChange = Exclude<MemberChange, Repair>;
+type SingleChange = Exclude<MemberChange, Repair>;
 /** A removal can be the first step of a repair, and is then checked as one. */
 type Step = SingleChange & { readonly repair?: Repair; readonly steadyMembers?: readonly MemberId[] };
 

@@ -30,7 +30,7 @@ const busySteps = 10;
 /** Time between two attempts to transfer leadership. Writes can wait for an election timeout during each. */
 const transferPauseMs = 10_000;
 
-export interface HealthMonitorDeps
+interface HealthMonitorDeps
   extends PartContext<"core" | "driver" | "peers" | "clock" | "loop" | "memory" | "logger" | "fail"> {
   readonly health: MemberHealth;
   readonly backlog: LogBacklog;

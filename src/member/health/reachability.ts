@@ -23,7 +23,7 @@ const caller = "member/health";
 /** Two DNS caches in a row, such as CoreDNS and a node's own, each keep an old address for 30 s. A link that needs longer is broken. */
 const linkWaitMsMax = 2 * 30_000;
 
-export interface ReachabilityDeps extends PartContext<"clock" | "describeAt" | "logger" | "fail"> {
+interface ReachabilityDeps extends PartContext<"clock" | "describeAt" | "logger" | "fail"> {
   readonly cluster: Pick<Cluster, "leader" | "isCutOff" | "members" | "about" | "surveyLinks">;
   readonly identity: Pick<ClusterIdentity, "origin" | "isTwin" | "readOwnUrl">;
 }

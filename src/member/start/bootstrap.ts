@@ -17,7 +17,7 @@ export interface InitialMember {
 }
 
 /** The first step of a log, with a hard state. */
-export interface FoundingLog extends LogAppend {
+interface FoundingLog extends LogAppend {
   readonly hardState: HardState;
 }
 

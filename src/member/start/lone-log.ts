@@ -23,7 +23,7 @@ import { ReasonError, reason } from "../../core/start/reasons.js";
 import { forcedTimelineEntries } from "../../core/timelines/forced-timeline.js";
 import { isRoleEntry } from "../../core/timelines/store-entries.js";
 
-export interface LoneLogOptions {
+interface LoneLogOptions {
   readonly memberId: MemberId;
   /** The store holds the result of the log up to this position, and this configuration. */
   readonly applied: Index;

@@ -17,12 +17,12 @@ import type { ConfState, HardState } from "../../core/raft/types.js";
 import type { BufferPool } from "../../memory/port.js";
 
 /** The store's content is the result of the log up to `applied`. */
-export interface StoredPosition {
+interface StoredPosition {
   readonly applied: AppliedPosition;
   readonly confState: ConfState;
 }
 
-export interface ReconciledLog {
+interface ReconciledLog {
   /** The log as raft continues from it. */
   readonly memoryLog: MemoryLog;
   /** What must be made durable before raft starts; undefined where the log on disk needs nothing. */

@@ -29,7 +29,7 @@ import { decodeKeyValue, KeyValueHead, storedKeyBytes } from "../../core/mvcc/ke
 import type { MvccStore } from "../../core/mvcc/store.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
 
-export interface DivergedSpan {
+interface DivergedSpan {
   /** The last revision that both clusters have, and the last one of this cluster. */
   readonly common: Revision;
   readonly last: Revision;

@@ -9,8 +9,7 @@ import type { StoreKeeper } from "./store-keeper.js";
 /** Heartbeats between two compactions of a log that fills the disk and stays as large. Otherwise the next compaction needs no pause. */
 const earlyCompactionTicks = 20;
 
-export interface LogCompactorDeps
-  extends PartContext<"core" | "driver" | "log" | "logger" | "headroom" | "fail"> {
+interface LogCompactorDeps extends PartContext<"core" | "driver" | "log" | "logger" | "headroom" | "fail"> {
   readonly keeper: StoreKeeper;
   readonly output: RaftOutput;
   readonly archive: LogArchive;

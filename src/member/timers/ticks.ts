@@ -11,13 +11,13 @@ const quietTicks = 30;
 /** Intervals after a request in which a follower does not rest. */
 const awakeTicks = 5;
 
-export interface TicksOptions {
+interface TicksOptions {
   readonly intervalMs: number;
   /** Intervals without a leader before an election. */
   readonly electionTicks: number;
 }
 
-export interface TicksDeps {
+interface TicksDeps {
   readonly clock: Clock;
   /** Called for each interval. */
   readonly tick: () => void;

@@ -96,7 +96,7 @@ export interface NamedKeys {
  * The calls that the audit log has while it is limited to changes. "each": all. "changes of keys": those that changed a key, and
  * those that failed. "failures": those that failed. "refusals": those of a caller without permission.
  */
-export type AuditedCalls = "each" | "changes of keys" | "failures" | "refusals";
+type AuditedCalls = "each" | "changes of keys" | "failures" | "refusals";
 
 export type AuditDetails = Readonly<Record<string, string | KeySpan>>;
 

@@ -7,7 +7,7 @@ import type { Clock } from "../../core/ports/clock.js";
 import type { CallContext } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
 
-export interface LeaderLossDeps {
+interface LeaderLossDeps {
   readonly member: Pick<Member, "cluster">;
   readonly clock: Clock;
 }

@@ -16,7 +16,7 @@ import type { ServiceMethod } from "./service.js";
 import { timelineMethods } from "./timelines.js";
 import { type WatchDeps, type WatchOptions, watchMethods } from "./watch/watch.js";
 
-export interface ApiOptions extends KvOptions, WatchOptions, LeaseOptions {
+interface ApiOptions extends KvOptions, WatchOptions, LeaseOptions {
   /** Clients that check the health use other members while this one defragments. */
   readonly stopsOnDefrag: boolean;
 }

@@ -153,7 +153,7 @@ export function withCheck(method: ServiceMethod, first: (request: unknown) => vo
   return { ...method, check };
 }
 
-export interface ServeDeps extends CallerCheckDeps {
+interface ServeDeps extends CallerCheckDeps {
   readonly member: Pick<Member, "cluster" | "access" | "identity" | "gate">;
   readonly leaderLoss: LeaderLoss;
   readonly registry: MetricRegistry;

@@ -32,7 +32,7 @@ import { type PeerStream, StreamWriter } from "./stream-writer.js";
 const untestedText =
   "this release of etcd was not tested as a peer; it is ignored without --allow-untested-etcd";
 
-export interface EtcdLinkDeps extends LinkDeps {
+interface EtcdLinkDeps extends LinkDeps {
   readonly openRequest: OpenRequest;
   /** False while the log has entries that an etcd member must not get. */
   readonly feedsEtcd: (id: MemberId) => boolean;

@@ -10,7 +10,7 @@ export interface RequestHead {
   readonly headers: Readonly<Record<string, string>>;
 }
 
-export interface ConnectionUse {
+interface ConnectionUse {
   /** The request fails if its connection neither opens nor moves a byte for so long, ms. */
   readonly silentMsMax: number;
   /** False: the connection is closed after the answer. True: another request may follow on it. */

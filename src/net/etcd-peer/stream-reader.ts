@@ -13,7 +13,7 @@ import { answerTo, type OpenRequest, readWhole } from "./exchange.js";
 import { FrameReader, type StreamKind } from "./frames.js";
 import { etcdPaths, introductionHeaders, type PeerHead, readHead } from "./protocol.js";
 
-export interface StreamReaderDeps {
+interface StreamReaderDeps {
   readonly pool: BufferPool;
   readonly open: OpenRequest;
   readonly clock: Pick<Clock, "after" | "monotonicMs">;

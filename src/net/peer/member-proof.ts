@@ -20,7 +20,7 @@ import type { ConnectPeer } from "./lane.js";
 /** The timeout for the connection, and again for the answer, ms, before `scaledWaitMs`. */
 const keyAnswerMs = 1_000;
 
-export interface MemberProofDeps {
+interface MemberProofDeps {
   readonly timers: Timers;
   /** The URLs come from the membership, never from the caller. */
   readonly urlsOf: (id: MemberId) => readonly string[];

@@ -22,7 +22,7 @@ export class Refusal extends Error {
 }
 
 /** What this member knows about the other members. */
-export interface MemberDirectory {
+interface MemberDirectory {
   /** True while this member's log names no members yet. It then cannot check whether a caller is one. */
   readonly isEmpty: boolean;
   isMember(id: MemberId): boolean;
@@ -118,7 +118,7 @@ export function tooOldText(member: string): string {
   return `${member} runs a release of quorate that is too old for this one; upgrade all members to ${oldestPeerRelease} first`;
 }
 
-export function unknownSender(): Refusal {
+function unknownSender(): Refusal {
   return new Refusal("unknown", "error sender not found");
 }
 

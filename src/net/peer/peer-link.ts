@@ -26,8 +26,7 @@ import { type Relays, RoutedLink } from "./routed-link.js";
 
 const caller = "transport/peer";
 
-export interface PeerLinkDeps<Other extends Link>
-  extends Omit<LinkDeps, "events" | "nextUrl" | "peer" | "urls"> {
+interface PeerLinkDeps<Other extends Link> extends Omit<LinkDeps, "events" | "nextUrl" | "peer" | "urls"> {
   readonly connect: ConnectPeer;
   readonly relaying: Relays;
   readonly openOther: OpenOtherLink<Other>;

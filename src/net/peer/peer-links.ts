@@ -45,7 +45,7 @@ import type { CalledLinks, CallingProcess } from "./service.js";
 const caller = "transport/peer";
 const knowsTimeoutMs = 2_000;
 
-export interface PeerLinksOptions {
+interface PeerLinksOptions {
   readonly clusterId: bigint;
   readonly memberId: MemberId;
   /** The peer URLs of this member, for members that do not know it yet. */
@@ -55,7 +55,7 @@ export interface PeerLinksOptions {
   readonly timers: RouteTimers;
 }
 
-export interface PeerLinksDeps<Other extends Link> {
+interface PeerLinksDeps<Other extends Link> {
   readonly pool: BufferPool;
   readonly connect: ConnectPeer;
   readonly openOther: OpenOtherLink<Other>;

@@ -28,7 +28,7 @@ export function throughRelay(channel: PeerChannel, lane: LaneName): PeerChannel 
   };
 }
 
-export interface RelayedLinkDeps
+interface RelayedLinkDeps
   extends Pick<LinkDeps, "peer" | "introduction" | "clock" | "metrics" | "meet" | "pool"> {
   readonly channels: Readonly<Record<LaneName, PeerChannel>>;
   /** A call for messages has ended, or the relay stops. Not called after `close`. */

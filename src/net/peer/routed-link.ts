@@ -29,7 +29,7 @@ export interface Relays extends RelayChannels {
   distanceMs(peer: MemberId): number;
 }
 
-export interface RoutedLinkDeps
+interface RoutedLinkDeps
   extends Pick<LinkDeps, "peer" | "introduction" | "clock" | "logger" | "metrics" | "meet" | "pool"> {
   readonly relaying: Relays;
   readonly direct: () => Carrier;

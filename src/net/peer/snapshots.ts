@@ -15,7 +15,7 @@ import { chunkParts, readChunk } from "./reply.js";
 
 export const snapshotPath = pathOf(PeersDefinition, "image");
 
-export interface SnapshotSending {
+interface SnapshotSending {
   readonly channel: Pick<GrpcChannel, "openStream">;
   readonly metadata: CallMetadata;
   readonly clock: Pick<Clock, "after">;

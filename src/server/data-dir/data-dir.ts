@@ -37,7 +37,7 @@ export function removeUnfinishedRestores(dataDir: string): void {
 }
 
 /** "member": the directory has data of this program. "empty": this is the first start. */
-export type DataDirState = "empty" | "member";
+type DataDirState = "empty" | "member";
 
 /**
  * Creates `dataDir` if it does not exist, and checks its contents. Throws ConfigError if the directory is not writable or

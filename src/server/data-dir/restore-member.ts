@@ -39,7 +39,7 @@ import type { RestoreFlags } from "./stored-backups.js";
 type FetchSnapshot = (scratch: string) => Promise<EtcdFile>;
 
 /** Adds what came after the snapshot, and returns its last index, or 0. `begin`: where the log of the new member begins. */
-export type AddLaterEntries = (store: RevisionStore, begin: SnapshotRecord) => Promise<Index>;
+type AddLaterEntries = (store: RevisionStore, begin: SnapshotRecord) => Promise<Index>;
 
 /**
  * Writes nothing before all flags and the SHA-256 of an open file are checked. The directory `member` appears complete or not at all.

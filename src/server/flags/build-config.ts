@@ -22,7 +22,7 @@ const bcryptCosts = { min: 4, max: 31, default: 10 } as const;
 /** Shorter intervals are raised to this, as in grpc-go, so that pings stay cheap. */
 const pingIntervalMsMin = 1_000;
 
-export interface BuildContext {
+interface BuildContext {
   /** True if the settings come from a file. An unset advertise URL then keeps its default. */
   readonly fromFile: boolean;
   /** The address to advertise if the member listens on all interfaces. Undefined if it is unknown. */

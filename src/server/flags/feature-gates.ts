@@ -3,7 +3,7 @@
 import { parseBool, splitOnce } from "../../base/go/values.js";
 import { ConfigError, orConfigError } from "./config-error.js";
 
-export type FeatureStage = "ALPHA" | "BETA";
+type FeatureStage = "ALPHA" | "BETA";
 
 export interface FeatureSpec {
   readonly stage: FeatureStage;
@@ -43,7 +43,7 @@ export const featureSpecs = {
   },
 } as const satisfies Record<string, FeatureSpec>;
 
-export type FeatureName = keyof typeof featureSpecs;
+type FeatureName = keyof typeof featureSpecs;
 export type FeatureGates = Readonly<Record<FeatureName, boolean>>;
 
 export const featureNames = Object.keys(featureSpecs).sort() as readonly FeatureName[];

@@ -38,7 +38,7 @@ export interface PeerDialers {
   readonly certificateSource: DialTls["source"];
 }
 
-export interface DialerDeps {
+interface DialerDeps {
   readonly logger: Logger;
   readonly addresses: KnownAddresses;
 }

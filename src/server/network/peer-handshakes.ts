@@ -18,7 +18,7 @@ const overdueAttemptsMax = 2;
 /** Attempts are given up when nobody has waited for them for so long. A lane dials again within a second. */
 const unwantedMsMax = 2_000;
 
-export interface HandshakesOptions<Channel> {
+interface HandshakesOptions<Channel> {
   /** Must reject, and leave nothing open, when `signal` is aborted. */
   readonly open: (signal: AbortSignal) => Promise<Channel>;
   /** After this time and `peerHandshakeTurns`, or when a caller has timed out, another attempt starts beside one. */

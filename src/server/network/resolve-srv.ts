@@ -7,7 +7,7 @@ import { resolveSrv as resolveExactly } from "node:dns/promises";
 import { hostname } from "node:os";
 import { readOptionalFile } from "../../base/optional-file.js";
 
-export interface SearchConfig {
+interface SearchConfig {
   /** The search domains, without dots at the end. */
   readonly domains: readonly string[];
   /** A name with fewer dots is tried with the domains first. */

@@ -17,7 +17,7 @@ import {
 } from "./certificate-files.js";
 import { type WatchedFiles, watchTogether } from "./file-watch.js";
 
-export interface ContextOptions {
+interface ContextOptions {
   /** The files of the certificate and its key; empty if there are none. */
   readonly pair: readonly string[];
   readonly trustedCaFile: string;
@@ -29,7 +29,7 @@ export interface ContextOptions {
   readonly checkOwn?: ((certificate: X509Certificate) => void) | undefined;
 }
 
-export interface TlsContext {
+interface TlsContext {
   readonly options: SecureContextOptions;
   readonly context: SecureContext;
   readonly trusted: readonly X509Certificate[] | undefined;

@@ -21,7 +21,7 @@ const caNoticeMs = 90 * dayMs;
 const noticeShare = 1 / 4;
 
 /** The fields that are compared often. Node.js formats them again at each access. */
-export interface DatedCertificate {
+interface DatedCertificate {
   readonly x509: X509Certificate;
   readonly subject: string;
   readonly issuer: string;
@@ -56,7 +56,7 @@ function lifeMs({ startMs, endMs }: DatedCertificate): number {
   return endMs - startMs;
 }
 
-export interface JudgedCertificate {
+interface JudgedCertificate {
   readonly file: CertificateFile;
   readonly certificate: DatedCertificate;
   readonly isCa: boolean;

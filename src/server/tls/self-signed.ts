@@ -2,13 +2,13 @@
 import { generateKeyPairSync } from "node:crypto";
 import { type Name, writeCertificate } from "../../tls/write-certificate.js";
 
-export interface SelfSignedPair {
+interface SelfSignedPair {
   /** The certificate and the key are both in PEM. */
   readonly certificate: string;
   readonly privateKey: string;
 }
 
-export interface SelfSignedOptions {
+interface SelfSignedOptions {
   /** Host names and IP addresses that the certificate is valid for. "" is ignored. */
   readonly hosts: readonly string[];
   readonly notBefore: Date;

@@ -32,7 +32,7 @@ import { SnapshotError } from "./snapshot-error.js";
 import { readSnapshotHead } from "./snapshot-head.js";
 import { positionOf } from "./snapshot-position.js";
 
-export interface EtcdSnapshot {
+interface EtcdSnapshot {
   /** The Raft message, without the data that etcd 3.5 needs. */
   readonly message: SnapshotMessage;
   readonly snapshot: SnapshotOnDisk;

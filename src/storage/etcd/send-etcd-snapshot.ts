@@ -13,7 +13,7 @@ import { openSnapshot } from "./snapshot.js";
 import { encodeSnapshotHead } from "./snapshot-head.js";
 import { type ClusterRecords, encodeV2Store } from "./v2-store.js";
 
-export interface EtcdSnapshotBody {
+interface EtcdSnapshotBody {
   /** The body of `POST /raft/snapshot`. Errors: DamageError. */
   chunks(): AsyncIterable<Uint8Array>;
 }

@@ -11,7 +11,7 @@ import { limits } from "../../base/limits.js";
 import type { BucketName } from "./etcd-schema.js";
 import type { BucketPair } from "./save-state.js";
 
-export interface SortedPair extends BucketPair {
+interface SortedPair extends BucketPair {
   /** If it is given, `value` is empty: read this record for it. */
   readonly recordKey: string | undefined;
 }

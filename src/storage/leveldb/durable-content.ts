@@ -27,7 +27,7 @@ import type { RevisionStoreDeps } from "./store-deps.js";
 import { type Pass, storedEntries } from "./stored-entries.js";
 
 /** The content of one atomic batch. */
-export interface ContentChange {
+interface ContentChange {
   readonly applied: AppliedPosition;
   /** The splices in ascending order, without overlap. */
   readonly splices: readonly BlockSplice[];

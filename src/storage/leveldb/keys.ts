@@ -27,7 +27,7 @@ import { limits } from "../../base/limits.js";
 import type { RevisionId } from "../../core/mvcc/contract.js";
 
 export const recordKinds = { block: 0x10, state: 0x20, mark: 0x30 } as const;
-export type RecordKind = (typeof recordKinds)[keyof typeof recordKinds];
+type RecordKind = (typeof recordKinds)[keyof typeof recordKinds];
 
 /** The fields of a block's key. */
 export interface BlockKey {

@@ -91,7 +91,7 @@ export class StateTable {
   }
 }
 
-export interface StoredState {
+interface StoredState {
   readonly bytes: Uint8Array;
   readonly checksum: number;
 }

@@ -8,7 +8,7 @@ import type { MemoryPort } from "../../memory/port.js";
 import type { RevisionStoreObserver } from "./store-observer.js";
 
 /** Revisions that a compaction has read since its start. */
-export interface CompactionProgress {
+interface CompactionProgress {
   readonly revisions: number;
   /** The count at its last rest. */
   readonly before: number;

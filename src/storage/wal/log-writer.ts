@@ -17,7 +17,7 @@ import { emptyConfState, type HardState } from "../../core/raft/types.js";
 import { BatchEncoder, frameOverheadBytesMax, referredBytes } from "./batch-encoder.js";
 import { type SegmentRef, segmentRef } from "./segment-name.js";
 
-export interface WriterStart {
+interface WriterStart {
   readonly metadata: Uint8Array;
   /** The size of a segment when it is created. */
   readonly segmentBytes: number;
@@ -42,7 +42,7 @@ export interface PlannedWrite {
   readonly opens: SegmentRef | undefined;
 }
 
-export interface SnapshotRecordLocation {
+interface SnapshotRecordLocation {
   readonly index: Index;
   /** The segment that has the snapshot record. */
   readonly segment: SegmentRef;

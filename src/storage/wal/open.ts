@@ -28,7 +28,7 @@ export interface CreateOptions {
   readonly segmentBytes: number;
 }
 
-export interface OpenOptions {
+interface OpenOptions {
   /**
    * The store holds everything up to this index durably. If it is still a promise, the files are already read, but
    * nothing is changed before it resolves.
@@ -37,7 +37,7 @@ export interface OpenOptions {
   readonly segmentBytes: number;
 }
 
-export interface OpenedWal {
+interface OpenedWal {
   readonly recovered: RecoveredLog;
   readonly log: DurableLog;
 }

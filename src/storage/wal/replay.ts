@@ -23,7 +23,7 @@ import type { SegmentRef } from "./segment-name.js";
 import { decodeSnapshotRecord } from "./snapshot-record.js";
 import { judgeTail } from "./tail.js";
 
-export interface SegmentBytes {
+interface SegmentBytes {
   readonly ref: SegmentRef;
   /** The content of the file. Zeros at the end may be left out, in whole sectors. */
   readonly bytes: Uint8Array;

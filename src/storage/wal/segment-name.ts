@@ -14,7 +14,7 @@ export function segmentRef(sequence: number, firstIndex: Index): SegmentRef {
   return { sequence, firstIndex, name: `${hex16(sequence)}-${hex16(firstIndex)}.wal` };
 }
 
-export function parseSegmentName(name: string): SegmentRef | undefined {
+function parseSegmentName(name: string): SegmentRef | undefined {
   const parts = /^([0-9a-f]{16})-([0-9a-f]{16})\.wal$/.exec(name);
   if (parts === null) return undefined;
   const sequence = Number.parseInt(parts[1]!, 16);

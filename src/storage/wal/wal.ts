@@ -42,7 +42,7 @@ export interface WalDeps {
   readonly releaseReserve: ReleaseReserve;
 }
 
-export interface WalParts {
+interface WalParts {
   readonly directory: string;
   readonly segmentBytes: number;
   readonly writer: LogWriter;

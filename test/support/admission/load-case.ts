@@ -5,7 +5,7 @@
 import { Dice } from "../dice.js";
 
 /** "list" is a serializable read of many keys. "connect" opens a connection for one such read of a single key. */
-export type CallKind = "put" | "get" | "list" | "connect";
+type CallKind = "put" | "get" | "list" | "connect";
 
 export type Pace =
   /** Calls arrive as a Poisson process, at this part of the capacity. */

@@ -12,7 +12,7 @@ import {
   uriName,
 } from "./built-certificates.js";
 
-export interface ChainCase {
+interface ChainCase {
   readonly title: string;
   /** The leaf, which is valid for 127.0.0.1, comes first. */
   readonly sent: readonly Built[];

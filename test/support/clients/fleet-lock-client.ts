@@ -27,7 +27,7 @@ export async function fleetLock(
   return { status, ...(status === 200 ? { kind: "", value: "" } : (JSON.parse(answer) as FleetLockAnswer)) };
 }
 
-export interface MachineOptions {
+interface MachineOptions {
   readonly id: string;
   readonly group: string;
   /** Returns the URL for the next request, as a load balancer would. */

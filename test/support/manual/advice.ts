@@ -4,7 +4,7 @@ import type { Problem } from "../../../src/diagnosis/cluster-view.js";
 import { run } from "../fakes/fake-host.js";
 import { stepsIn } from "./advised-commands.js";
 
-export interface Advised {
+interface Advised {
   /** All that was printed. */
   readonly text: string;
   /** The words of the first command from the phrase on. */

@@ -3,7 +3,7 @@ import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 
-export interface SrvTarget {
+interface SrvTarget {
   readonly host: string;
   readonly port: number;
 }

@@ -3,7 +3,6 @@ import type { IncomingMessage } from "node:http";
 import { connect, type Socket } from "node:net";
 import { connect as connectTls, type SecureContextOptions } from "node:tls";
 import { type Logger, silentLogger } from "../../../src/base/logger.js";
-import type { CallRegistry } from "../../../src/http2/grpc/call-meter.js";
 import { GrpcService, type GrpcServiceOptions, noCalls } from "../../../src/http2/grpc/grpc-service.js";
 import {
   type BidiMethod,
@@ -109,7 +108,7 @@ export async function startServer(
   return { server, port, close: () => server.close({ graceMs: 0 }) };
 }
 
-export interface RawFrame {
+interface RawFrame {
   readonly type: number;
   readonly flags: number;
   readonly streamId: number;

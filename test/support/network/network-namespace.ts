@@ -19,7 +19,7 @@ export function hasOnlyLoopback(): boolean {
     .every((address) => address?.internal);
 }
 
-export interface NetworkOptions {
+interface NetworkOptions {
   readonly hostsFile: string;
   /** False: the machine has no IPv6 address, not even ::1. */
   readonly ipv6: boolean;

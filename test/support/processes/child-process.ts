@@ -8,7 +8,7 @@ export interface ProcessExit {
   readonly signal: NodeJS.Signals | null;
 }
 
-export interface SpawnOptions {
+interface SpawnOptions {
   /** Added to the environment of this process. */
   readonly env?: Readonly<Record<string, string>>;
   readonly cwd?: string | undefined;

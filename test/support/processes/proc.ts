@@ -76,13 +76,13 @@ const memoryFileSystems: Readonly<Record<number, string>> = { 16914836: "tmpfs",
 const syncSamples = 300;
 const syncBytes = 4096;
 
-export interface SyncFigures {
+interface SyncFigures {
   readonly p50Micros: number;
   readonly p99Micros: number;
 }
 
 /** Time of a write and fdatasync of 4 KiB in a preallocated file. Every commit waits at least this long. */
-export async function measureSync(directory: string): Promise<SyncFigures> {
+async function measureSync(directory: string): Promise<SyncFigures> {
   const { type } = await statfs(directory);
   const memory = memoryFileSystems[type];
   if (memory !== undefined) throw new Error(`${directory} is on ${memory}: choose a disk by --dir`);

@@ -1,5 +1,5 @@
 /** One line of a server's log in JSON. Some messages have additional fields. */
-export interface ServerLogLine {
+interface ServerLogLine {
   readonly level: string;
   readonly ts: string;
   readonly caller: string;

@@ -15,7 +15,7 @@ export interface ClientFiles {
   readonly key: string;
 }
 
-export interface SetupOptions {
+interface SetupOptions {
   /** Of the members. Default: three times 127.0.0.1. An IPv6 address has brackets. */
   readonly addresses?: readonly string[];
 }
@@ -27,7 +27,11 @@ export function readVariables(file: string): Record<string, string> {
 }
 
 /** Starts the member of a folder, which stands for /etc/quorate. */
-export function startFromFolder(folder: string, dataDir: string, env: Readonly<Record<string, string>> = {}): TestProcess {
+export function startFromFolder(
+  folder: string,
+  dataDir: string,
+  env: Readonly<Record<string, string>> = {},
+): TestProcess {
   const settings = Object.entries(readVariables(join(folder, "settings.env"))).map(([name, value]) => [
     name,
     value.replace("/etc/quorate", folder),

@@ -33,7 +33,7 @@ const tools = {
   prometheus: { module: "prometheus", file: "prometheus" },
   jsonnet: { module: "prometheus", file: "jsonnet" },
 } as const;
-export type GoTool = keyof typeof tools;
+type GoTool = keyof typeof tools;
 
 /** Without the parts of Prometheus that ask clouds for its targets. They would take half of its build. */
 const leftOut = ["-tags=remove_all_sd"];

@@ -3,7 +3,7 @@ import { findProgram, type Missing, programVersion } from "../processes/server-b
 import { condaTool } from "./conda.js";
 
 const names = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"] as const;
-export type KubernetesProgram = (typeof names)[number];
+type KubernetesProgram = (typeof names)[number];
 
 export interface KubernetesPrograms {
   readonly paths: Readonly<Record<KubernetesProgram, string>>;

@@ -44,7 +44,7 @@ const tickMs = 5;
 const keyBytes = 256;
 const value = new Uint8Array(1_024);
 
-export interface LoadResult {
+interface LoadResult {
   readonly seconds: number;
   /** The latencies of the successful writes, in seconds. */
   readonly latencies: readonly number[];

@@ -190,7 +190,7 @@ is empty while the service has none.`,
 };
 
 /** Resolves if the service is well. Rejects with the reason if not. `signal` ends a check that takes too long. */
-export type HealthCheck = (signal: AbortSignal) => Promise<void>;
+type HealthCheck = (signal: AbortSignal) => Promise<void>;
 
 /** Runs `command` in a shell. It must end with exit code 0. */
 function commandCheck(command: string): HealthCheck {

@@ -18,7 +18,7 @@ export const delFlags: readonly FlagSpec[] = [
 
 const rangeWarningDelayMs = 2_000;
 
-export interface DelArguments {
+interface DelArguments {
   readonly key: Uint8Array;
   readonly options: DeleteOptions;
   /**

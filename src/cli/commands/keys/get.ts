@@ -34,7 +34,7 @@ export const getFlags: readonly FlagSpec[] = [
   switchFlag("stream", "receive the response in parts (RangeStream)"),
 ];
 
-export interface GetArguments {
+interface GetArguments {
   readonly key: Uint8Array;
   readonly options: GetOptions;
 }

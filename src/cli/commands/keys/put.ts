@@ -26,7 +26,7 @@ const ttlFlag: FlagSpec = intFlag(
 
 export const argumentsNeeded = "put command needs 1 argument and input from stdin or 2 arguments";
 
-export interface PutArguments {
+interface PutArguments {
   readonly key: Uint8Array;
   /** Undefined: read the value from standard input. */
   readonly value: Uint8Array | undefined;

@@ -18,7 +18,7 @@ export interface Targets {
   readonly skipped: readonly Host[];
 }
 
-export interface FindingDeps {
+interface FindingDeps {
   /** Connects as the user root. */
   readonly connect: (endpoints: readonly string[]) => QuorateClient;
   readonly timeoutMs: number;

@@ -3,7 +3,7 @@ import { escapeControls } from "../../../base/text/printed-text.js";
 import { HostError } from "./session.js";
 import type { PreparedRestore } from "./state.js";
 
-export interface RestoreReport extends PreparedRestore {
+interface RestoreReport extends PreparedRestore {
   /** The time of the restored state; undefined for a snapshot file. */
   readonly time: string | undefined;
 }

@@ -27,7 +27,7 @@ const slotBytes = 6;
 const joined = new Uint8Array(1024);
 
 /** The slots from `from` (included) to `to` (excluded). */
-export interface Slots {
+interface Slots {
   readonly page: KeyPage;
   readonly from: number;
   readonly to: number;

@@ -15,7 +15,7 @@ export interface RangePosition {
 }
 
 /** Adds the pairs from a position on until the fetch is full. Returns the position after them. */
-export type FillWindow = (fetch: Fetch, from: RangePosition) => RangePosition;
+type FillWindow = (fetch: Fetch, from: RangePosition) => RangePosition;
 
 interface Window {
   readonly fetch: Fetch;

@@ -33,7 +33,7 @@ import type { Watch } from "./watch.js";
 import { WatchIndex } from "./watch-index.js";
 import { eventOptionsMask } from "./watch-options.js";
 
-export interface CatchUpHost {
+interface CatchUpHost {
   /** Called when values have been fetched for the next step. */
   wake(): void;
   /** False if this step has sent enough answers. The next step then serves the watch. */

@@ -23,7 +23,7 @@ export interface WatchSource {
   readonly later: () => WatchSource;
 }
 
-export interface HistorySlice {
+interface HistorySlice {
   /** The events of each group that watches a key which was written. */
   readonly batches: Iterable<readonly [WatchGroup, EventBatch | LongBatch]>;
   readonly to: Revision;

@@ -15,7 +15,7 @@ import type { MvccStore } from "../store.js";
 import { EncodedEvents, type Event, eventBytes, isFiltered, type WatchedWrite } from "./event-batch.js";
 import { WatchOption } from "./watch-options.js";
 
-export interface LongSource {
+interface LongSource {
   readonly store: MvccStore;
   readonly history: RevisionHistory;
   readonly readable: boolean;

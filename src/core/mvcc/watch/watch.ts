@@ -30,7 +30,7 @@ export interface WatchCreate extends KeySpan {
  * - parked: it needs history, but the client of its stream is behind.
  * - ended: the server ended it (compaction). Its id stays in use until the client cancels it too.
  */
-export type WatchState = "live" | "catchUp" | "parked" | "ended";
+type WatchState = "live" | "catchUp" | "parked" | "ended";
 
 /** The stream of a watch (watch-stream.ts), for the parts that serve the watch. */
 export interface StreamOfWatch {

@@ -198,7 +198,7 @@ export interface InflightLimits {
  * Example with at most 3 messages: after add 5, add 9 and add 12 the window is full. An acknowledgement of 9 frees the
  * first two. A message that the follower has received and not yet synced counts only toward `inflightBytesMax`.
  */
-export class Inflights {
+class Inflights {
   /** The last index and the size of each message in flight, in ascending order. */
   private sent: { readonly index: Index; readonly bytes: number }[] = [];
   private usedBytes = 0;

@@ -31,9 +31,7 @@ export function directoryStore(directory: string, disk: BackupDisk): ObjectStore
     async list(options = {}) {
       const names = listing.then(() => disk.list(directory, options));
       listing = Promise.allSettled([names]).then(() => {});
-      return (await names)
-        .filter((name) => !name.endsWith(unfinishedEnding))
-        .sort();
+      return (await names).filter((name) => !name.endsWith(unfinishedEnding)).sort();
     },
     async delete(names) {
       for (const name of names) await disk.remove(join(directory, name));

@@ -75,7 +75,7 @@ function spanText({ firstIndex, writer, summary }: Span): string {
   return [...order, last.term, last.digest?.toString(16) ?? "x", revision, sizeBytes, writer].join("-");
 }
 
-export type ParsedName = { readonly backup: string } & (
+type ParsedName = { readonly backup: string } & (
   | { readonly kind: "snapshot"; readonly summary: SnapshotSummary }
   | { readonly kind: "head" | "segment"; readonly span: Span }
 );

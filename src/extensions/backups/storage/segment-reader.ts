@@ -20,7 +20,7 @@ import {
 } from "./segment-format.js";
 
 /** A part of a file, from a record that cannot be read to the end that the file had then. */
-export interface UnreadRest {
+interface UnreadRest {
   readonly at: number;
   readonly sizeBytes: number;
 }

@@ -7,7 +7,7 @@ export interface ClientIdentity {
 }
 
 /** The kinds are those of airlock. */
-export interface IdentityProblem {
+interface IdentityProblem {
   readonly kind: "decode_error" | "invalid_client_identity";
   readonly text: string;
 }

@@ -3,7 +3,7 @@ import type { Pair } from "./group.js";
 import { groupOfKey, locksmithKey, locksmithValue, parseLocksmith, type Semaphore } from "./semaphore.js";
 import type { Change } from "./slots.js";
 
-export interface LocksmithGroup {
+interface LocksmithGroup {
   /** "" for machines without a group. */
   readonly name: string;
   readonly semaphore: Semaphore;

@@ -37,7 +37,7 @@ export interface WaitRules {
   readonly keep: ((request: unknown) => unknown) | undefined;
 }
 
-export interface StreamRules extends Pick<RequestStream<unknown>, "counts"> {
+interface StreamRules extends Pick<RequestStream<unknown>, "counts"> {
   readonly cluster: Pick<Member["cluster"], "isWithoutLeader">;
   /** The later requests of the stream wait too. */
   readonly catchUpMsMax: number;
@@ -45,7 +45,7 @@ export interface StreamRules extends Pick<RequestStream<unknown>, "counts"> {
 }
 
 /** A request that had to wait for its caller. */
-export interface DelayedRequest {
+interface DelayedRequest {
   readonly request: unknown;
   readonly caller: Caller;
 }

@@ -17,7 +17,7 @@ export interface PasswordHasher {
 }
 
 /** The call that waits for a hash. Nobody needs the hash when all calls that wait for it are over. */
-export interface WaitingCall {
+interface WaitingCall {
   readonly cancelled: boolean;
 }
 

@@ -10,12 +10,12 @@ import type { CallContext } from "../../../http2/rpc.js";
 import type { Member } from "../../../member/contract.js";
 import type { Tokens } from "./tokens.js";
 
-export interface IdentificationOptions {
+interface IdentificationOptions {
   /** --client-cert-auth: the common name of a client's certificate is the name of a user. */
   readonly byCertificate: boolean;
 }
 
-export interface IdentificationDeps {
+interface IdentificationDeps {
   readonly member: Pick<Member, "access" | "requests">;
   readonly tokens: Tokens;
 }

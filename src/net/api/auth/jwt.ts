@@ -66,7 +66,7 @@ interface VerifiedToken {
   readonly expires: number;
 }
 
-export interface JwtDeps {
+interface JwtDeps {
   readonly clock: Pick<Clock, "nowMs">;
   readonly auth: Pick<AuthStore, "revision" | "user">;
 }

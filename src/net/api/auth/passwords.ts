@@ -22,7 +22,7 @@ export interface LoginAttempt {
   readonly decoy: string | undefined;
 }
 
-export interface PasswordsDeps extends HashQueueDeps {
+interface PasswordsDeps extends HashQueueDeps {
   readonly clock: Clock;
 }
 

@@ -17,7 +17,7 @@ interface Tries {
   readonly lastMs: number;
 }
 
-export interface LoginThrottle {
+interface LoginThrottle {
   /** Returns the time until the next try, ms; 0 or less if it may come now. */
   waitMs(): number;
   add(wasRight: boolean): void;

@@ -23,7 +23,7 @@ export interface ReadTimesDeps {
 }
 
 /** What the list of slow requests shows of a read. */
-export interface ReadSubject {
+interface ReadSubject {
   readonly caller: Caller;
   /** Undefined for a transaction without keys. */
   readonly key: Uint8Array | undefined;

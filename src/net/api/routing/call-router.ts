@@ -35,7 +35,7 @@ export interface Plan {
 }
 
 /** How a kind of call is served and forwarded. */
-export interface Handlers<Result> {
+interface Handlers<Result> {
   serve(): Result | PromiseLike<Result>;
   forward(plan: Plan): Promise<Result>;
   /** A second attempt does no harm, whatever became of the first. */

@@ -11,7 +11,7 @@ import { noConnection } from "../../../http2/rpc.js";
 
 const caller = "api/cluster-link";
 
-export interface ClusterLinkOptions {
+interface ClusterLinkOptions {
   /** Index of the endpoint to try first. */
   readonly first: number;
   /** Pause after no member was reached, ms. */

@@ -12,7 +12,7 @@ import type { FailedForward, RoutedCall, RoutingPolicy } from "./policy.js";
 import { Retries } from "./retries.js";
 import { WaitingCalls } from "./waits.js";
 
-export interface DegradedDeps {
+interface DegradedDeps {
   readonly health: Health;
   readonly gate: Pick<Gate, "admits" | "onChange">;
   /** True if this member refuses calls for a reason of its own, which its clients must read. */

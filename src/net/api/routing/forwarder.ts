@@ -20,7 +20,7 @@ const connectMs = 1_000;
 /** The same for the first answer on that connection. Either member may be short of CPU time, and the target may verify this one's key. */
 const greetingMs = 3 * connectMs;
 
-export interface ForwarderOptions {
+interface ForwarderOptions {
   readonly timers: Timers;
   /** --client-cert-auth */
   readonly byCertificate: boolean;
@@ -28,7 +28,7 @@ export interface ForwarderOptions {
   readonly patienceMs: number;
 }
 
-export interface ForwarderDeps extends ClusterLinkDeps {
+interface ForwarderDeps extends ClusterLinkDeps {
   /** How this member introduces itself at an endpoint. */
   readonly introduction: (endpoint: string) => CallMetadata;
   /** Undefined: only the target judges tokens. */

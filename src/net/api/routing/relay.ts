@@ -65,7 +65,7 @@ export function isLate({ timeoutMs }: Pick<CallContext, "timeoutMs">, startedMs:
   return timeoutMs !== undefined && performance.now() - startedMs >= 0.9 * timeoutMs;
 }
 
-export interface RelayOptions {
+interface RelayOptions {
   readonly path: string;
   readonly metadata: CallMetadata;
   /** Its cancellation ends the relayed call, and its account pays for the responses. */

@@ -21,7 +21,7 @@ export const accepted = emptyBytes;
 /** This request asks the target to end a forwarded watch stream, because only it knows the progress. */
 const endWatches = emptyBytes;
 
-export interface StreamEnds<Request> {
+interface StreamEnds<Request> {
   readonly requests: RequestStream<Request>;
   readonly serve: (requests: RequestStream<Request>) => Promise<void>;
   readonly encodeRequest: (request: Request) => Uint8Array;

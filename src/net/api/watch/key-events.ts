@@ -100,7 +100,7 @@ export class KeyEventReader implements WatchOutlet, Disposable {
   [Symbol.dispose](): void {
     finish(this.stream.close());
     this.watches.set(0);
-    for (const each of this.waiting) if ("long" in each) each.long.close();
+    for (const each of this.waiting) if (each instanceof LongEvents) each.close();
   }
 
   private fail(reason: Error): void {

@@ -20,7 +20,7 @@ import { type InitialCluster, newClusterOf, parseInitialCluster } from "./initia
 import { matchMembers } from "./join.js";
 import { findInitialCluster } from "./resolve.js";
 
-export interface BootstrapDeps extends Omit<PeerDialers, "connectAt"> {
+interface BootstrapDeps extends Omit<PeerDialers, "connectAt"> {
   /** Ends the wait for host names that are not known yet. */
   readonly stopSignal: AbortSignal;
   readonly logger: Logger;

@@ -56,7 +56,7 @@ function formatInitialCluster(cluster: InitialCluster): string {
 }
 
 /** The flags of a member without data that must agree with each other. */
-export interface FirstFlags {
+interface FirstFlags {
   readonly name: string;
   readonly advertisePeerUrls: readonly ServerUrl[];
   readonly bootstrap: Pick<ServerConfig["bootstrap"], "initialCluster" | "state">;

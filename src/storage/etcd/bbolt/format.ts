@@ -18,7 +18,7 @@ export const elementBytes = 16;
 export const bucketFlag = 1;
 export const bucketValueBytes = 16;
 /** The page number that stands for "the free pages are not listed". */
-export const noFreeList = 0xffff_ffff_ffff_ffffn;
+const noFreeList = 0xffff_ffff_ffff_ffffn;
 
 export const pageKinds = { branch: 0x01, leaf: 0x02, meta: 0x04, freeList: 0x10 } as const;
 export type PageKind = (typeof pageKinds)[keyof typeof pageKinds];

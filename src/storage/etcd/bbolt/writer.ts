@@ -10,7 +10,7 @@ import { bucketFlag, encodeBucketValue, encodeMetaPage, pageBytes, pageKinds } f
 import { PageBuilder } from "./page-builder.js";
 
 /** Takes pages in the order of the file. Their memory is reused after the call. */
-export type PageSink = (bytes: Uint8Array) => void;
+type PageSink = (bytes: Uint8Array) => void;
 
 interface Child {
   readonly firstKey: Uint8Array;
@@ -30,7 +30,7 @@ class Branch {
   }
 }
 
-export class BucketWriter {
+class BucketWriter {
   private readonly leaf: PageBuilder;
   /** The open branches, from the one above the leaves up to the root. */
   private readonly branches: Branch[] = [];

@@ -18,7 +18,7 @@ import { blocksWithoutHeads, type NeedsBlock, storedEntries } from "../stored-en
 import { isDead, withDead } from "./dead-records.js";
 import { mayBeNoted } from "./noted-dead.js";
 
-export interface CompactionOptions {
+interface CompactionOptions {
   readonly upTo: Revision;
   readonly alive: RevisionAlive;
   /** See `RevisionStore.compact`. */

@@ -14,7 +14,7 @@ import { refusal } from "../../refusal.js";
 const descriptorsNeeded = 8;
 const current = "CURRENT";
 
-export interface LevelFiles {
+interface LevelFiles {
   readonly names: ReadonlySet<string>;
   /** The manifest in use; undefined if there is no database yet. */
   readonly manifest: string | undefined;

@@ -48,7 +48,7 @@ const lowestKey = Uint8Array.of(0);
 
 type LevelHeadroom = Pick<DiskHeadroom, "lend" | "giveUp" | "isTight">;
 
-export interface LevelOptions {
+interface LevelOptions {
   readonly shares: Pick<MemoryShares, "storeWriteBufferBytes">;
   readonly create: boolean;
   /** Without it, a full disk makes a write fail. */

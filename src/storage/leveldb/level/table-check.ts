@@ -36,7 +36,7 @@ export function findDamagedTable(directory: string, list: string): string | unde
 }
 
 /** The reason why a table is damaged; undefined if it is sound. `sizeBytes` comes from LevelDB's manifest. */
-export function tableDamage(bytes: Uint8Array, sizeBytes: number): string | undefined {
+function tableDamage(bytes: Uint8Array, sizeBytes: number): string | undefined {
   if (bytes.length < sizeBytes) return `has ${bytes.length} bytes instead of ${sizeBytes}`;
   if (!equalBytes(bytes.subarray(-magic.length), magic)) return "does not end like a table";
   const footer = new VarintReader(bytes, bytes.length - footerBytes);

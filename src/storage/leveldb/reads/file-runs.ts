@@ -8,7 +8,7 @@ export interface FilePart {
 }
 
 /** One read. It fills the shared buffer of all runs from `start` on. */
-export interface FileRun<Part> {
+interface FileRun<Part> {
   readonly location: BlockLocation;
   readonly start: number;
   readonly parts: Part[];

@@ -4,7 +4,11 @@ import { silentLogger } from "../../../../src/base/logger.js";
 import { loadConfig } from "../../../../src/server/flags/load-config.js";
 import type { ServerConfig } from "../../../../src/server/flags/server-config.js";
 import { discoverInitialCluster } from "../../../../src/server/start/discovery/dns-discovery.js";
-import { parseInitialCluster, verifyCluster, verifyUnique } from "../../../../src/server/start/discovery/initial-cluster.js";
+import {
+  parseInitialCluster,
+  verifyCluster,
+  verifyUnique,
+} from "../../../../src/server/start/discovery/initial-cluster.js";
 import { DnsServer } from "../../../support/network/dns-server.js";
 
 async function configOf(...args: readonly string[]): Promise<ServerConfig> {

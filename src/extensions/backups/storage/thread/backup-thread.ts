@@ -10,7 +10,7 @@ import { receiveStream, type SentError, sendStream } from "./port-stream.js";
 
 export type Bytes = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
-export interface JobOptions {
+interface JobOptions {
   /** The job's input. If it throws, the job throws the same error. Chunks that another job has yielded are consumed. */
   readonly input?: Bytes;
   readonly signal?: AbortSignal | undefined;
