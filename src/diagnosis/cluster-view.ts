@@ -44,7 +44,7 @@ export interface BrokenLink {
   /** The other member is there, and the two do not belong together. */
   readonly isRefusal: boolean;
   /** One of the two refuses the TLS connection, so the other member runs. */
-  readonly isTlsFailure: boolean;
+  readonly isTlsFailure?: boolean | undefined;
   /** The member that relays their messages meanwhile. Absent or 0 for none. */
   readonly relay?: bigint | undefined;
 }

@@ -361,7 +361,7 @@ export interface BrokenLink {
   /** The member that relays the messages meanwhile; 0 for none. */
   relay: bigint;
   /** One of the two refuses the TLS connection, so the other member runs. */
-  isTlsFailure: boolean;
+  isTlsFailure?: boolean | undefined;
 }
 
 export interface ComparedClock {
@@ -3532,7 +3532,7 @@ export const Safeguards: MessageFns<Safeguards> = {
 };
 
 function createBaseBrokenLink(): BrokenLink {
-  return { member: 0n, reason: "", isRefusal: false, relay: 0n, isTlsFailure: false };
+  return { member: 0n, reason: "", isRefusal: false, relay: 0n, isTlsFailure: undefined };
 }
 
 export const BrokenLink: MessageFns<BrokenLink> = {
@@ -3555,7 +3555,7 @@ export const BrokenLink: MessageFns<BrokenLink> = {
       }
       writer.uint32(32).uint64(message.relay);
     }
-    if (message.isTlsFailure !== false) {
+    if (message.isTlsFailure !== undefined) {
       writer.uint32(40).bool(message.isTlsFailure);
     }
     return writer;
