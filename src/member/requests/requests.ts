@@ -7,6 +7,7 @@ import { assert } from "../../base/assert.js";
 import { Later } from "../../base/async/later.js";
 import type { RequestId } from "../../base/brand.js";
 import { notBegunError, StoreError, storeError } from "../../base/etcd/errors.js";
+import { oldestFeatureVersion } from "../../base/etcd/version.js";
 import { canonicalRequest } from "../../core/apply/canonical-request.js";
 import { ownRequest } from "../../core/apply/own-requests.js";
 import { encodeRaftRequest, RequestField } from "../../core/apply/raft-request.js";
@@ -106,10 +107,12 @@ export class MemberRequests implements Requests {
       requireOwnProgram(core.state.membership, own.subject);
       // An etcd member is about to get the log.
       if (core.forwarded.expectsEtcd) throw storeError("NotCapable");
+      // Self-managed members also replace a voter that has lost its volume before it could publish itself.
+      const ofSilent = field === RequestField.Lifecycle ? oldestFeatureVersion : undefined;
       requireFeatureVersion(
         own.featureVersion,
         core.state.membership,
-        (id) => this.deps.peers.about(id).featureVersion,
+        (id) => this.deps.peers.about(id).featureVersion ?? ofSilent,
         own.subject,
       );
     }
