@@ -15,7 +15,7 @@ const flag = /(?<![\w-])--[a-z][a-z-]*/;
 const advising = /^src\/(?!cli\/(?!top\/)|client\/)/;
 /** Elsewhere, most texts that name a flag are its help, or refuse its value. */
 const advisingFlags =
-  /^src\/(?:cli\/top|diagnosis|core\/(?:start|self-managed|identity)|member\/self-managed)\//;
+  /^src\/(?:cli\/top|diagnosis|core\/(?:start|self-managed|identity)|member\/self-managed)\/|backups\/plaintext/;
 
 /** Each row counts by itself, also if it shares its advice with another one, or gets it as a value. */
 const rows = Object.entries({ ...reasons.wait, ...reasons.warn, ...reasons.exit })

@@ -36,6 +36,7 @@ test("a member that lost its recipients is reported, and saves again with them",
   const second = await create(0, plain).start();
   await advised(
     () => whyAt(second.endpoints[0]!),
+    "this member has no --backup-recipients-file",
     "Restart it with the --backup-recipients-file of the other members",
   );
   await second.stop();

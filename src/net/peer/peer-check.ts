@@ -115,7 +115,7 @@ export function releaseObjection(
 }
 
 export function tooOldText(member: string): string {
-  return `${member} runs a release of quorate that is too old for this one; upgrade all members to ${oldestPeerRelease} first`;
+  return `${member} runs a release that is too old for this one; upgrade all members to ${oldestPeerRelease} first`;
 }
 
 function unknownSender(): Refusal {
