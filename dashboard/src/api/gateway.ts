@@ -139,6 +139,8 @@ async function request(path: string, body: object, options: CallOptions): Promis
   try {
     return await requestOnce(path, body, options);
   } catch (error) {
+    // Another member may not accept the certificate that this one does, as during a rollout of --json-cert-auth.
+    if (options.endpoint !== undefined && asksForUser(error)) throw error;
     if (!(await hasNewToken(error))) throw error;
     return requestOnce(path, body, options);
   }

@@ -151,6 +151,10 @@ describe("Chromium with root's certificate", () => {
   test("with --json-cert-auth, the dashboard opens as root, and offers the certificate after a logout", async () => {
     const page = await visit(`${cluster.endpoints[1]}/dashboard/`);
     const switchUser = page.getByRole("button", { name: "Switch from root" });
+    // The other members lack the flag, which must not end the session.
+    await page.waitForResponse(
+      (answer) => answer.url().startsWith(cluster.endpoints[0]!) && answer.status() === 400,
+    );
     await switchUser.click();
     await page.getByRole("button", { name: "Use the certificate of root" }).click();
     await switchUser.waitFor();
