@@ -2,6 +2,7 @@
 
 import { Metadata, status } from "@grpc/grpc-js";
 import { afterEach, expect, test } from "vitest";
+import { quorateVersion } from "../../../src/base/etcd/version.js";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { ownFeatureVersion } from "../../../src/core/apply/own-requests.js";
 import {
@@ -34,6 +35,7 @@ function introduction(from = 1): Metadata {
   for (const [name, id] of Object.entries(fields)) metadata.set(name, id.toString(16));
   metadata.set("x-peer-urls", "http://127.0.0.1:1");
   metadata.set("x-lineage", "1 -");
+  metadata.set("x-log-level", String(ownFeatureVersion));
   return metadata;
 }
 
@@ -62,6 +64,7 @@ test("takes raft's messages, and replies to a member that it cannot call", async
     value: {
       lineage: "2 -",
       level: ownFeatureVersion,
+      release: quorateVersion,
       relays: false,
       watermark: "",
       leaseExtensionMs: 1_234,
