@@ -9,8 +9,6 @@ export default defineConfig({
       "quorate/recipes": source("client/recipes/index.ts"),
     },
   },
-  // `await using` is newer than the oldest Node.js that is supported.
-  esbuild: { target: "node20" },
   test: {
     include: ["test/**/*.test.ts"],
     globalSetup: "test/support/vitest/old-build.mjs",
@@ -28,6 +26,6 @@ export default defineConfig({
     },
     pool: "forks",
     // One more than the cores of a small machine, because many tests wait for processes, disks and timers.
-    poolOptions: { forks: { maxForks: 3 } },
+    maxWorkers: 3,
   },
 });

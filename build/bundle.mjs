@@ -17,7 +17,7 @@ const common = {
   absWorkingDir: root,
   bundle: true,
   platform: "node",
-  target: "node20",
+  target: "node26",
   // Names are not minified, so stack traces are readable even without the source map.
   sourcemap: true,
   logLevel: "warning",

@@ -306,6 +306,12 @@ describe("layers", () => {
     expect(importers("@grpc/grpc-js")).toEqual([]);
   });
 
+  test("each property test is awaited, because it could not fail otherwise", () => {
+    expect(projectFiles("test/*.ts").filter((file) => /(?<!await )\bfc\.assert\(/.test(read(file)))).toEqual(
+      [],
+    );
+  });
+
   test("programs that vite-node runs import nothing of vitest, which refuses to load there", () => {
     const scripts: Readonly<Record<string, string>> = JSON.parse(read("package.json")).scripts;
     const programs = Object.values(scripts).flatMap(

@@ -14,7 +14,7 @@ export async function floorLaunch(directory: string): Promise<Launch> {
     bundle: true,
     platform: "node",
     format: "esm",
-    target: "node20",
+    target: "node26",
   });
   // The version selects the flags that a member gets.
   return { binary: { path, version: etcdVersion, ours: false }, command: "node", firstArgs: [path] };

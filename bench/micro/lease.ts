@@ -77,7 +77,7 @@ export function run(): (Figure | Timing)[] {
   const expireAllUs = microsEach(1, () => {
     while (table.count > 0) {
       tick();
-      for (let batch = table.countdowns.takeExpired(nowMs, 256); batch.length > 0; ) {
+      for (let batch = table.countdowns.takeExpired(nowMs, 256); batch.length > 0;) {
         for (const lease of batch) {
           table.remove(lease);
         }

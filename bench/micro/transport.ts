@@ -118,7 +118,7 @@ async function load(channels: readonly GrpcChannel[], calls: number): Promise<Fl
 async function measure(kind: Kind): Promise<(Figure | Timing)[]> {
   const figures: (Figure | Timing)[] = [];
   const thisFile = join(repositoryRoot, "bench/micro/transport.ts");
-  const child = fork(join(repositoryRoot, "node_modules/vite-node/vite-node.mjs"), [
+  const child = fork(join(repositoryRoot, "node_modules/vite-node/dist/cli.mjs"), [
     thisFile,
     childMark + kind,
   ]);

@@ -67,7 +67,7 @@ async function withoutNeedless<Item>(
 ): Promise<readonly Item[]> {
   let left = items;
   for (let size = Math.ceil(left.length / 2); size >= 1 && left.length > 0; size = Math.floor(size / 2)) {
-    for (let first = 0; first < left.length; ) {
+    for (let first = 0; first < left.length;) {
       const rest = left.toSpliced(first, size);
       if (await stillFails(rest)) left = rest;
       else first += size;

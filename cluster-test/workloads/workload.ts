@@ -31,8 +31,7 @@ export interface Workload {
 
 /** How a call went. A call that certainly had no effect has "failed". */
 export type Outcome<Answer> =
-  | { readonly kind: "done"; readonly answer: Answer }
-  | { readonly kind: "failed" | "unknown" };
+  { readonly kind: "done"; readonly answer: Answer } | { readonly kind: "failed" | "unknown" };
 
 export const callMs = 5_000;
 /** For reads after the end of a workload. */

@@ -14,7 +14,15 @@ tests:
       - eval_time: 50m
         alertname: CertificateExpiresSoon
         exp_alerts:
-          - exp_labels: { severity: warning, job: quorate, instance: m1, file: tls.crt, kind: certificate, subject: CN=m1 }
+          - exp_labels:
+              {
+                severity: warning,
+                job: quorate,
+                instance: m1,
+                file: tls.crt,
+                kind: certificate,
+                subject: CN=m1,
+              }
             exp_annotations:
               summary: "CN=m1 in tls.crt at m1 expires in 10m 0s. Run quorate setup renew, or ask your CA."
               runbook: docs/operate/troubleshooting.md#clients-cannot-connect
@@ -23,7 +31,15 @@ tests:
       - eval_time: 61m
         alertname: CertificateExpired
         exp_alerts:
-          - exp_labels: { severity: critical, job: quorate, instance: m1, file: tls.crt, kind: certificate, subject: CN=m1 }
+          - exp_labels:
+              {
+                severity: critical,
+                job: quorate,
+                instance: m1,
+                file: tls.crt,
+                kind: certificate,
+                subject: CN=m1,
+              }
             exp_annotations:
               summary: "CN=m1 in tls.crt at m1 has expired, so new connections fail. Run quorate setup renew, or ask your CA."
               runbook: docs/operate/troubleshooting.md#clients-cannot-connect

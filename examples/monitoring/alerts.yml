@@ -111,7 +111,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "The newest backup is older than 36 hours. Look for the log line \"backup failed\"."
+          summary: 'The newest backup is older than 36 hours. Look for the log line "backup failed".'
           runbook: docs/operate/troubleshooting.md#backups-fail
 
       # An idle cluster writes to a bucket less than once a minute.

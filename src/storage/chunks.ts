@@ -17,7 +17,7 @@ export class Chunks {
   }
 
   add(bytes: Uint8Array): void {
-    for (let from = 0; from < bytes.length; ) {
+    for (let from = 0; from < bytes.length;) {
       const count = Math.min(bytes.length - from, this.chunkBytes - this.used);
       this.chunk.set(bytes.subarray(from, from + count), this.used);
       this.used += count;
@@ -67,7 +67,7 @@ export class ByteSource {
   /** The next `count` bytes. They may share memory with a chunk. */
   async take(count: number): Promise<Uint8Array> {
     const parts: Uint8Array[] = [];
-    for (let missing = count; missing > 0; ) {
+    for (let missing = count; missing > 0;) {
       while (this.chunk.length === 0) {
         const next = await this.chunks.next();
         if (next.done === true) throw this.endsEarly();

@@ -124,7 +124,7 @@ async function* partsOf(file: FileHandle, { from, to, path }: Range): AsyncGener
 
 /** Each chunk has its own memory, because the parts in it may be kept. */
 async function* chunksOf(file: FileHandle, from: number, to: number): AsyncGenerator<Uint8Array> {
-  for (let at = from; at < to; ) {
+  for (let at = from; at < to;) {
     const chunk = allocateBytes(Math.min(readBytes, to - at));
     const { bytesRead } = await file.read(chunk, 0, chunk.length, at);
     if (bytesRead === 0) return;

@@ -15,7 +15,7 @@ export async function writeParts(
   offsetBytes: number,
 ): Promise<void> {
   let position = offsetBytes;
-  for (let rest = parts; rest.length > 0; ) {
+  for (let rest = parts; rest.length > 0;) {
     const { bytesWritten } = await writeOnce(descriptor, rest.slice(0, partsPerWriteMax), position);
     position += bytesWritten;
     rest = withoutFirst(rest, bytesWritten);
@@ -29,7 +29,7 @@ export function writePartsOnLoop(
   offsetBytes: number,
 ): void {
   let position = offsetBytes;
-  for (let rest = parts; rest.length > 0; ) {
+  for (let rest = parts; rest.length > 0;) {
     const bytesWritten = writevSync(descriptor, rest.slice(0, partsPerWriteMax), position);
     position += bytesWritten;
     rest = withoutFirst(rest, bytesWritten);

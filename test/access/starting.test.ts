@@ -299,7 +299,7 @@ test("a new standby of a directory admits no administrator between its snapshot 
   await first.process.kill();
   await rm(all.third.dataDir, { recursive: true });
   await start('beforeApplyOneEntryNormal=sleep("100ms")');
-  for (let heard = ""; !heard.includes(refusalOf("nobody")); ) {
+  for (let heard = ""; !heard.includes(refusalOf("nobody"));) {
     heard = await call("cluster/member/update", { ID: "1", peerURLs: ["no URL"] });
     expect(heard).toMatch(/still taking over|has not received its users|user name is empty/);
   }

@@ -1,5 +1,5 @@
 /** If these fail, leases end late or never. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type HeapItem, MinHeap } from "../../src/base/collections/min-heap.js";
 
@@ -9,8 +9,8 @@ const step = fc.oneof(
   fc.record({ kind: fc.constant("first" as const) }),
 );
 
-test("the first item has the earliest wake time, after any additions and removals", () => {
-  fc.assert(
+test("the first item has the earliest wake time, after any additions and removals", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
       const queue = new MinHeap<HeapItem>();
       const asleep = new Set<HeapItem>();

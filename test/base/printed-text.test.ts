@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { assignment, escapeControls, shell } from "../../src/base/text/printed-text.js";
 import { findProgram } from "../support/processes/server-binary.js";
@@ -12,8 +12,8 @@ test("a plain word is printed without quotes", () => {
   );
 });
 
-test.runIf(findProgram("bash"))("bash reads each value back as one word with the same bytes", () => {
-  const drawn = fc.sample(fc.uint8Array({ min: 1, maxLength: 6 }), 200);
+test.runIf(findProgram("bash"))("bash reads each value back as one word with the same bytes", async () => {
+  const drawn = await fc.sample(fc.uint8Array({ min: 1, maxLength: 6 }), { numRuns: 200 });
   const values = [...awkward.map((text) => Buffer.from(text)), ...drawn];
   const script = values.map((value) => shell`printf '%s\\0' ${value}`).join("\n");
   expect(spawnSync("bash", { input: script }).stdout).toEqual(

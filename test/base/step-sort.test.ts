@@ -1,5 +1,5 @@
 /** If these tests fail, long lists are in the wrong order, or to sort them keeps other requests waiting. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { finish } from "../../src/base/async/steps.js";
 import { StepSort, sortInSteps } from "../../src/base/collections/step-sort.js";
@@ -10,9 +10,9 @@ interface Item {
   readonly at: number;
 }
 
-test("items that come in runs are in order, and equal ones stay as they came", () => {
+test("items that come in runs are in order, and equal ones stay as they came", async () => {
   const runs = fc.array(fc.array(fc.integer({ min: 0, max: 20 }), { maxLength: 30 }), { maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(runs, fc.integer({ min: 1, max: 100 }), (ranks, itemsMax) => {
       const sort = new StepSort<Item>({ compare: (a, b) => a.rank - b.rank, itemsMax });
       const all: Item[] = [];

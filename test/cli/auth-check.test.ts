@@ -1,5 +1,5 @@
 /** `auth check` on quorate and on a real etcd. If this fails, an operator trusts a permission that the server does not give. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { rangeOf } from "../../src/base/collections/key-interval.js";
 import { grantsFor } from "../../src/cli/commands/access/auth.js";
@@ -18,8 +18,8 @@ const grant = fc.record({ permType: fc.integer({ min: 0, max: 2 }), range }).map
   permission: { permType, ...range },
 }));
 
-test("the answer is that of the server, and the permissions shown are enough for it", () => {
-  fc.assert(
+test("the answer is that of the server, and the permissions shown are enough for it", async () => {
+  await fc.assert(
     fc.property(fc.array(grant, { maxLength: 6 }), range, fc.boolean(), (all, asked, isRead) => {
       const mayBy = (grants: typeof all): boolean => {
         const role = { name: "r", permissions: grants.map(({ permission }) => permission) };

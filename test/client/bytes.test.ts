@@ -1,12 +1,12 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { compareBytes, concatBytes, prefixEnd, zeroByte } from "../../src/base/bytes.js";
 import { toBytes, toKeyRange } from "../../src/client/bytes.js";
 
 const bytes = fc.uint8Array({ maxLength: 4 });
 
-test("a prefix range holds exactly the keys that start with the prefix", () => {
-  fc.assert(
+test("a prefix range holds exactly the keys that start with the prefix", async () => {
+  await fc.assert(
     fc.property(
       fc.uint8Array({ minLength: 1, maxLength: 3 }),
       bytes,

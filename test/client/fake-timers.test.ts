@@ -1,7 +1,7 @@
 /** Jest's fake timers replace nearly everything by default, also `process.nextTick` of the program under test. */
 
 import "../support/vitest/own-modules.js";
-import { createServer } from "node:http2";
+import { createServer, type ServerHttp2Stream } from "node:http2";
 import { afterEach, expect, test, vi } from "vitest";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { connect } from "../../src/client/index.js";
@@ -23,7 +23,7 @@ test("calls work while a test has stopped all timers", async () => {
   head.writeUInt32BE(message.length, 1);
   // Node.js itself has its own timers, and so has its server.
   const server = createServer();
-  server.on("stream", (stream) => {
+  server.on("stream", (stream: ServerHttp2Stream) => {
     stream.respond({ ":status": 200, "content-type": "application/grpc" }, { waitForTrailers: true });
     stream.on("wantTrailers", () => stream.sendTrailers({ "grpc-status": "0" }));
     stream.resume().on("end", () => stream.end(Buffer.concat([head, message])));

@@ -20,7 +20,7 @@ type Answer = (stream: ServerHttp2Stream, headers: IncomingHttpHeaders, requestB
 /** A client of a server that answers each call as the test says, after it has read the request. */
 async function clientOf(answer: Answer): Promise<QuorateClient> {
   const server: Http2Server = createServer();
-  server.on("stream", (stream, headers) => {
+  server.on("stream", (stream: ServerHttp2Stream, headers) => {
     let bytes = 0;
     stream.on("data", (data: Buffer) => {
       bytes += data.length;

@@ -37,7 +37,7 @@ async function bundle(name: string, outfile: string): Promise<void> {
     bundle: true,
     packages: "external",
     platform: "node",
-    target: "node20",
+    target: "node26",
     sourcemap: "inline",
     logLevel: "error",
   });

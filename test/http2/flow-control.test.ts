@@ -1,6 +1,6 @@
 /** Flow-control windows and their updates. If these fail, a stream stalls for ever or memory has no bound. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { Receiver } from "../../src/http2/connection/receiver.js";
 import { Stream } from "../../src/http2/connection/stream.js";
@@ -27,9 +27,9 @@ describe("a receive window", () => {
     expect(window.noteReceived(1)).toBe(false);
   });
 
-  test("a peer that obeys the updates never exceeds the window, and never waits for consumed bytes", () => {
+  test("a peer that obeys the updates never exceeds the window, and never waits for consumed bytes", async () => {
     const step = fc.record({ sends: fc.boolean(), bytes: fc.integer({ min: 0, max: 120 }) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step), (steps) => {
         const window = new FlowWindows(0, 100);
         let credit = 100;

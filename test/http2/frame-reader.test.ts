@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { FrameReader } from "../../src/http2/frames/frame-reader.js";
 import { ConnectionError, ErrorCode } from "../../src/http2/frames/protocol.js";
@@ -53,8 +53,8 @@ function joined(frames: readonly Seen[]): Seen[] {
   return result;
 }
 
-test("frames are read correctly, whatever chunks the bytes arrive in", () => {
-  fc.assert(
+test("frames are read correctly, whatever chunks the bytes arrive in", async () => {
+  await fc.assert(
     fc.property(fc.array(anyFrame, { maxLength: 8 }), fc.array(fc.nat()), (frames, cuts) => {
       const bytes = Buffer.concat(frames.map((one) => frame(one.type, one.flags, one.streamId, one.payload)));
       expect(joined(readAll(cutting(bytes, cuts)))).toEqual(joined(frames));
@@ -76,9 +76,9 @@ test("a frame over 16,384 bytes is refused as soon as its header has arrived, in
   }
 });
 
-test("gRPC messages are read correctly, whatever frames the data arrives in", () => {
+test("gRPC messages are read correctly, whatever frames the data arrives in", async () => {
   const bodies = fc.array(fc.uint8Array({ maxLength: 50 }), { maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(bodies, fc.array(fc.nat()), (messages, cuts) => {
       const bytes = Buffer.concat(messages.map(message));
       const seen: Buffer[] = [];

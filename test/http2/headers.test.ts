@@ -3,7 +3,7 @@
  * ones accepted.
  */
 import { gzipSync } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { parseRequestHead, trailersFault } from "../../src/http2/connection/request-head.js";
 import { unpaddedEnd } from "../../src/http2/frames/padding.js";
@@ -108,8 +108,8 @@ describe("the head of a request", () => {
 });
 
 describe("statuses and deadlines", () => {
-  test("any text is sent as printable ASCII and arrives unchanged", () => {
-    fc.assert(
+  test("any text is sent as printable ASCII and arrives unchanged", async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: "grapheme" }), (text) => {
         const encoded = percentEncode(text);
         expect(encoded).toMatch(/^[ -~]*$/);
@@ -139,8 +139,8 @@ describe("statuses and deadlines", () => {
     else expect(parseTimeoutMs(text)).toBeCloseTo(ms, 9);
   });
 
-  test("a deadline is never shortened by its encoding, up to three years", () => {
-    fc.assert(
+  test("a deadline is never shortened by its encoding, up to three years", async () => {
+    await fc.assert(
       fc.property(fc.double({ min: 0, max: 9.9e10, noNaN: true }), (ms) => {
         const sent = parseTimeoutMs(formatTimeout(ms))!;
         expect(sent).toBeGreaterThanOrEqual(ms);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ConnectionError, ErrorCode } from "../../src/http2/frames/protocol.js";
 import { ResponseHeaders } from "../../src/http2/grpc/response-headers.js";
@@ -167,8 +167,8 @@ describe("invalid input ends the connection with COMPRESSION_ERROR", () => {
     expect((caught as ConnectionError).code).toBe(ErrorCode.CompressionError);
   });
 
-  test("random bytes either decode or cause COMPRESSION_ERROR", () => {
-    fc.assert(
+  test("random bytes either decode or cause COMPRESSION_ERROR", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 200 }), { maxLength: 5 }), (blocks) => {
         const decoder = new HpackDecoder();
         try {
@@ -198,7 +198,7 @@ describe("the encoder", () => {
     unit: fc.integer({ min: 0x21, max: 0x7e }).map((code) => String.fromCharCode(code)),
   });
 
-  test("encodes fields that decode to the same fields", () => {
+  test("encodes fields that decode to the same fields", async () => {
     const name = fc.constantFrom(
       ":path",
       "content-type",
@@ -207,16 +207,16 @@ describe("the encoder", () => {
       ":status",
       "grpc-status",
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(name, visible)), (pairs) => {
         expect(decode(new HpackDecoder(), encodeHeaders(pairs))).toEqual(pairs);
       }),
     );
   });
 
-  test("encodes head and trailers of responses correctly, whatever table size the peer sets and when", () => {
+  test("encodes head and trailers of responses correctly, whatever table size the peer sets and when", async () => {
     const step = fc.oneof(fc.constantFrom("head", "trailers", "other"), fc.nat(6000));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step), (steps) => {
         const encoder = new ResponseHeaders();
         const decoder = new HpackDecoder();

@@ -3,7 +3,7 @@
  * damaged connection must be answered or closed.
  */
 import { connect, createServer, type Socket } from "node:net";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeAll, expect, test } from "vitest";
 import { startServer } from "../support/network/grpc-server.js";
 import { forAllTests } from "../support/vitest/fixtures.js";
@@ -19,7 +19,7 @@ async function record(port: number): Promise<Buffer> {
   const relay = createServer((inner) => {
     const outer = connect({ host: "127.0.0.1", port });
     sockets.push(inner, outer);
-    inner.on("data", (chunk) => sent.push(chunk));
+    inner.on("data", (chunk: Buffer) => sent.push(chunk));
     inner.on("error", () => {});
     inner.pipe(outer).pipe(inner);
   });
@@ -87,7 +87,7 @@ function play(bytes: Buffer): Promise<void> {
 test("traffic with random changes does not disturb other connections", async () => {
   expect(traffic.length).toBeGreaterThan(20_000);
   await fc.assert(
-    fc.asyncProperty(fc.array(anyChange, { minLength: 1, maxLength: 6 }), async (changes) => {
+    fc.property(fc.array(anyChange, { minLength: 1, maxLength: 6 }), async (changes) => {
       await play(changed(traffic, changes));
     }),
     { numRuns: runs(1500) },
@@ -108,7 +108,7 @@ test("random frames after a valid beginning do not disturb other connections", a
       Buffer.concat([Buffer.of(0, 0, payload.length, type, flags, 0, 0, 0, streamId), payload]),
     );
   await fc.assert(
-    fc.asyncProperty(fc.array(anyFrame, { minLength: 1, maxLength: 12 }), async (frames) => {
+    fc.property(fc.array(anyFrame, { minLength: 1, maxLength: 12 }), async (frames) => {
       const begin = Buffer.concat([traffic.subarray(0, 24), Buffer.of(0, 0, 0, 4, 0, 0, 0, 0, 0)]);
       await play(Buffer.concat([begin, ...frames]));
     }),

@@ -123,7 +123,7 @@ test("the answer to a client's keep-alive ping that arrived during a pause is in
   const answering = createServer((socket) => {
     socket.write(frame(0x4, 0, 0));
     socket.on("error", () => {});
-    socket.on("data", (chunk) => {
+    socket.on("data", (chunk: Buffer) => {
       const at = chunk.indexOf(pingHeader);
       if (at < 0) return;
       socket.write(frame(0x6, 1, 0, chunk.subarray(at + 9, at + 17)));

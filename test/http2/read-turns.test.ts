@@ -15,7 +15,7 @@ test("a read with thousands of requests is handled in several turns, and nothing
   const reader = new FrameReader({
     frame: () => {
       handled++;
-      for (const untilMs = performance.now() + http2Limits.readMsMax / 100; performance.now() < untilMs; );
+      for (const untilMs = performance.now() + http2Limits.readMsMax / 100; performance.now() < untilMs;);
     },
   });
   const calls: string[] = [];
@@ -40,7 +40,7 @@ test.for([
   let handled = 0;
   const handle = (): undefined => {
     handled++;
-    for (const untilMs = performance.now() + http2Limits.readMsMax; performance.now() < untilMs; );
+    for (const untilMs = performance.now() + http2Limits.readMsMax; performance.now() < untilMs;);
   };
   const reads = new ReadTurns(
     { pause: () => {}, resume: () => {} } as unknown as Socket,

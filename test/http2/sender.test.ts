@@ -4,7 +4,7 @@
  */
 
 import type { Socket } from "node:net";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { Sender } from "../../src/http2/connection/sender.js";
 import { Stream, type StreamHandler } from "../../src/http2/connection/stream.js";
@@ -84,7 +84,7 @@ class Fixture {
     this.output.flush();
     const bytes = Buffer.concat(this.socket.written.splice(0));
     const frames: Sent[] = [];
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const length = bytes.readUIntBE(at, 3);
       frames.push({
         type: bytes[at + 3]!,
@@ -301,7 +301,7 @@ test("the waiting data of an ended stream is dropped", () => {
 });
 
 describe("with random writes and window updates", () => {
-  test("the bytes of each stream are sent once, in order, within both windows, with one end", () => {
+  test("the bytes of each stream are sent once, in order, within both windows, with one end", async () => {
     const write = fc.record({
       kind: fc.constant("write" as const),
       stream: fc.nat({ max: 3 }),
@@ -319,7 +319,7 @@ describe("with random writes and window updates", () => {
     });
     const socket = fc.record({ kind: fc.constant("socket" as const), full: fc.boolean() });
     const pump = fc.record({ kind: fc.constant("pump" as const) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.oneof(write, write, grow, end, socket, pump), { maxLength: 60 }), (steps) => {
         const fixture = new Fixture();
         const streams = [1, 3, 5, 7].map((id) => fixture.stream(id, 20_000));

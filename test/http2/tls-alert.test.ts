@@ -96,7 +96,7 @@ function outcome(socket: TLSSocket): Promise<string> {
   socket.write("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
   return new Promise<string>((resolve) => {
     socket.on("data", () => resolve("served")).on("close", () => resolve("closed"));
-    socket.on("error", ({ code, message }) =>
+    socket.on("error", ({ code = "", message }: NodeJS.ErrnoException) =>
       resolve(
         /alert ([a-z ]+)/.exec(message)?.[1] ?? (/^E(CONNRESET|PIPE)$/.test(code) ? "closed" : message),
       ),

@@ -253,7 +253,7 @@ const cases: Readonly<Record<string, (api: JsonApi) => Promise<void>>> = {
       expect(values(response_range.kvs)).toEqual([true, true, true, true]);
     const create = { create_request: { ...all, start_revision: first.header.revision } };
     await api.stream("watch", JSON.stringify(create), async (next) => {
-      for (let seen = 0; seen < 4; ) {
+      for (let seen = 0; seen < 4;) {
         const { events = [] } = ((await next()) as { result: { events?: { kv: Pairs[0] }[] } }).result;
         for (const { kv } of events) expect(kv?.value === value).toBe(true);
         seen += events.length;
@@ -284,7 +284,7 @@ const cases: Readonly<Record<string, (api: JsonApi) => Promise<void>>> = {
       });
       await api.chunks("watch", { create_request: { ...all, start_revision: revision } }, async (next) => {
         expect(await next()).toMatchObject({ created: true });
-        for (let count = 0; count < 102; ) count += (await next()).events!.length;
+        for (let count = 0; count < 102;) count += (await next()).events!.length;
       });
       const { ID: lease } = await api.ok("lease/grant", { TTL: "600" });
       const name = base64("json/chunk-election");
@@ -294,7 +294,7 @@ const cases: Readonly<Record<string, (api: JsonApi) => Promise<void>>> = {
       });
       await api.ok("lease/revoke", { ID: lease });
       await api.chunks("maintenance/snapshot", {}, async (next) => {
-        for (let left = "1"; left !== "0"; ) {
+        for (let left = "1"; left !== "0";) {
           const piece = await next();
           const { blob = "", remaining_bytes = "0" } = piece;
           expect(blob.length).toBeGreaterThan(0);

@@ -1,6 +1,6 @@
 /** Members of etcd trust the list of members, and end on a URL that Go cannot read. So whatever we store, Go must read. */
 import { execFileSync } from "node:child_process";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { parseAddressUrl } from "../../src/base/go/url.js";
 import { readPeerUrls } from "../../src/core/membership/change.js";
@@ -142,14 +142,16 @@ if (findProgram("go") === undefined) leaveOut(Object.values(titles), "go is not 
 else {
   test(titles.stored, async () => {
     const program = await goProgram("urls");
-    const stored = fc.sample(url, runs(20_000)).flatMap((text) => readPeerUrls([text]) ?? []);
+    const stored = (await fc.sample(url, { numRuns: runs(20_000) })).flatMap(
+      (text) => readPeerUrls([text]) ?? [],
+    );
     expect(stored.length).toBeGreaterThan(100);
     expect(etcdStores(program, stored)).toEqual(stored);
   });
 
   test(titles.useful, async () => {
     const program = await goProgram("urls");
-    const given = fc.sample(url, runs(20_000));
+    const given = await fc.sample(url, { numRuns: runs(20_000) });
     const theirs = etcdStores(program, given);
     const refusedByUs = given.filter((text, at) => theirs[at] !== undefined && !isReadable(text));
     expect(refusedByUs.filter((text) => !mayBeRefused(text))).toEqual([]);

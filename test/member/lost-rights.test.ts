@@ -351,7 +351,7 @@ test("a standby gets no write after its password has changed, and its resync sen
   await admin.kv.put("k", "later");
   const { log } = serverOf(primary as never).member;
   // The resync has several parts.
-  for (const { applied } = log; log.appliedTermAt(applied) !== undefined; )
+  for (const { applied } = log; log.appliedTermAt(applied) !== undefined;)
     await admin.kv.put("filler", new Uint8Array(1 << 18));
   expect(member.header().revision).toBe(revision);
   await admin.auth.userChangePassword("standby", password);

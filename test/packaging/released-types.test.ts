@@ -1,7 +1,7 @@
 /** If these fail, a TypeScript program that compiles with the last release does not compile with this one, and no upgrade step says so. */
 import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { API } from "typescript/unstable/sync";
+import { API } from "typescript/sync";
 import { beforeEach, expect, test } from "vitest";
 import type { Entries } from "../reference/surface/entry-points.js";
 import { unannounced } from "../reference/surface/unannounced.js";
@@ -32,7 +32,7 @@ function breaksBetween(old: Entries, now: Entries): readonly string[] {
   const api = new API({ cwd: directory });
   try {
     const openProjects = [saved("tsconfig.json", JSON.stringify(config))];
-    const { checker, program } = api.updateSnapshot({ openProjects }).getProjects()[0]!;
+    const { checker, program } = api.createSnapshot({ openProjects }).getProjects()[0]!;
     const moduleOf = (file: string) => checker.getSymbolAtLocation(program.getSourceFile(file)!)!;
     return new TypeBreaks(checker).between(
       Object.keys(old).map((name) => [name, moduleOf(old[name]!), moduleOf(now[name]!)]),

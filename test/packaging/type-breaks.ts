@@ -6,7 +6,7 @@
  * an export, an optional field or parameter, any field of a result, a last overload, a member of a class, a case of an enumeration or a
  * tagged union, and what a parameter accepts.
  */
-import type { ParameterDeclaration } from "typescript/unstable/ast";
+import type { ParameterDeclaration } from "typescript/ast";
 import {
   type Checker,
   ModifierFlags,
@@ -16,7 +16,7 @@ import {
   SymbolFlags,
   type Type,
   TypeFlags,
-} from "typescript/unstable/sync";
+} from "typescript/sync";
 
 export class TypeBreaks {
   /** Each names the shortest path from an export to the change. */

@@ -7,9 +7,6 @@ import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 import all from "../../vitest.config.js";
 
-/** Vitest fails if it may end idle processes, so there are always as many as at the most. */
-const processes = 3;
-
 /**
  * The tests in these folders build packages, simulate, or run whole scenarios. They start early, because the other cores would wait for
  * one that came last.
@@ -33,7 +30,7 @@ export default defineConfig({
   ...all,
   test: {
     ...all.test,
-    poolOptions: { forks: { isolate: false, minForks: processes, maxForks: processes } },
+    isolate: false,
     unstubEnvs: true,
     sequence: { sequencer: FileOrder },
   },

@@ -4,15 +4,13 @@ import all from "../../vitest.config.js";
 import { type ChartPart, chartFiles, filesAtOnce } from "../packaging/chart/rig/selection.js";
 
 const part = (process.env.QUORATE_CHART_PART ?? "all") as ChartPart;
-const forks = filesAtOnce(part);
 
 export default defineConfig({
   ...all,
   test: {
     ...all.test,
     include: chartFiles(part),
-    // Without the minimum, the pool shrinks as files end, although others still wait.
-    poolOptions: { forks: { minForks: forks, maxForks: forks } },
+    maxWorkers: filesAtOnce(part),
     // Ten rollouts wait for DNS thirty times.
     testTimeout: 3_600_000,
     reporters: ["verbose", "./test/runner/some-test-ran.mjs"],

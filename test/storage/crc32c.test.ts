@@ -1,5 +1,5 @@
 /** This checksum protects everything on disk. If its values change, existing data directories can not be read. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
 import { crc32c, joinCrc32c } from "../../src/base/crc32c.js";
 import { loadNativeCrc32c } from "../../src/server/native-crc32c.js";
@@ -30,7 +30,7 @@ test("of two parts gives that of both together, for parts of any length", () => 
   }
 });
 
-test("matches the definition for any range of bytes, at any alignment, continued from any checksum", () => {
+test("matches the definition for any range of bytes, at any alignment, continued from any checksum", async () => {
   const part = fc.record({
     bytes: fc.uint8Array({ minLength: 4_096, maxLength: 4_200 }),
     shift: fc.nat(16),
@@ -38,7 +38,7 @@ test("matches the definition for any range of bytes, at any alignment, continued
     length: fc.oneof(fc.nat(40), fc.integer({ min: 1_000, max: 1_060 }), fc.nat(2_900)),
     previous: fc.nat(2 ** 32 - 1),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(part, ({ bytes, shift, start, length, previous }) => {
       const shifted = new Uint8Array(new ArrayBuffer(bytes.length + shift), shift);
       shifted.set(bytes);

@@ -13,7 +13,7 @@ test("a stream of several pieces is saved whole and in order", async () => {
   const path = join(directory.path, "whole");
   const sent = createHash("sha256");
   async function* chunks(): AsyncGenerator<Uint8Array> {
-    for (let bytes = 0; bytes < 2.5 * limits.savedChunkBytes; ) {
+    for (let bytes = 0; bytes < 2.5 * limits.savedChunkBytes;) {
       const chunk = randomBytes(1 + (bytes % 60_000));
       sent.update(chunk);
       bytes += chunk.length;

@@ -82,7 +82,7 @@ async function pathsBelow(root: string): Promise<ReadonlyMap<number, string>> {
 
 function readNotes(journal: Buffer): readonly Note[] {
   const notes: Note[] = [];
-  for (let at = 0; at + headBytes <= journal.length; ) {
+  for (let at = 0; at + headBytes <= journal.length;) {
     const end = at + headBytes + journal.readUInt32LE(at + 4);
     // The process was killed while it wrote this note, so it did not do what the note announces.
     if (end > journal.length) break;
@@ -148,7 +148,7 @@ async function loseBytes(path: string, { durableBytes, overwrites }: FileState, 
 
 function piecesOf({ offset, old }: Overwrite): readonly Piece[] {
   const pieces: Piece[] = [];
-  for (let from = offset; from < offset + old.length; ) {
+  for (let from = offset; from < offset + old.length;) {
     const sector = Math.floor(from / sectorBytes);
     const to = Math.min((sector + 1) * sectorBytes, offset + old.length);
     pieces.push({ sector, offset: from, old: old.subarray(from - offset, to - offset) });

@@ -94,7 +94,7 @@ async function runRounds(site: Site, options: TrialOptions): Promise<{ rounds: R
   try {
     await settle();
     const firstMs = Date.now() + nameResolutionMs;
-    for (const due: string[] = []; rounds.length < options.rounds; ) {
+    for (const due: string[] = []; rounds.length < options.rounds;) {
       if (due.length === 0) due.push(...options.kinds);
       const kind = due.splice(random.below(due.length), 1)[0]!;
       const at = await drawVictim(site, random);

@@ -6,7 +6,7 @@ import { InOrder } from "../../../src/base/async/in-order.js";
 import { repositoryRoot } from "../../../test/support/processes/server-binary.js";
 import type { Bystanders } from "./bystanders.js";
 
-const loader = join(repositoryRoot, "node_modules/vite-node/vite-node.mjs");
+const loader = join(repositoryRoot, "node_modules/vite-node/dist/cli.mjs");
 const program = join(repositoryRoot, "cluster-test/scenarios/overload/bystander-main.ts");
 
 export class BystanderProcess implements AsyncDisposable {

@@ -47,7 +47,7 @@ export async function buildPlanted(released: ServerBinary): Promise<PlantedBuild
       outfile: join(server, "main.js"),
       bundle: true,
       platform: "node",
-      target: "node20",
+      target: "node26",
       format: "esm",
       external: ["level", "bcrypt"],
       plugins: [plantBugs],

@@ -200,7 +200,7 @@ class StandbyRun {
 /** Resolves when a standby has all that was written before this call. */
 export async function caughtUp(client: QuorateClient): Promise<void> {
   const nowMs = Date.now();
-  for (let status = await client.standby.status(); status.timeMs < nowMs; ) {
+  for (let status = await client.standby.status(); status.timeMs < nowMs;) {
     if (Date.now() - nowMs > waitMsMax)
       throw new Error(`the standby does not catch up: ${status.problem || `it is at ${status.timeMs}`}`);
     await delay(pollMs);

@@ -164,7 +164,7 @@ async function saveKeys(
   async function* pages(): AsyncGenerator<readonly ExchangedPair[]> {
     let from = prefix;
     let revision: string | undefined;
-    for (let more = true; more; ) {
+    for (let more = true; more;) {
       const page = await range(from, {
         end: prefixEnd(prefix),
         limit: pageKeys,

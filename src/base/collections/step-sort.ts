@@ -51,7 +51,7 @@ export class StepSort<Item> {
     const { compare, itemsMax } = this.options;
     const merged: Item[] = [];
     const count = Math.min(before.length + after.length, itemsMax);
-    for (let left = 0, right = 0; merged.length < count; ) {
+    for (let left = 0, right = 0; merged.length < count;) {
       const isLeft =
         right === after.length || (left < before.length && compare(before[left]!, after[right]!) <= 0);
       merged.push(isLeft ? before[left++]! : after[right++]!);

@@ -98,7 +98,7 @@ export class ExchangeReader {
 
   private split(bytes: Uint8Array): readonly ReadPair[] {
     const pairs: ReadPair[] = [];
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const end = bytes.indexOf(lineFeed, at);
       const part = bytes.subarray(at, end < 0 ? bytes.length : end);
       this.parts.push(part);

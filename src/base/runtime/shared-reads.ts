@@ -9,15 +9,15 @@
  * Undocumented: the option `onread` exists only for sockets that this process connects. For an accepted socket we move
  * its private `_handle` to a new socket that is created with `onread`. A socket without `_handle` is left unchanged.
  */
-import { type OnReadOpts, Socket, type SocketConstructorOpts } from "node:net";
+import { type BoundSocket, type OnReadOpts, Socket, type SocketConstructorOpts } from "node:net";
 
 interface HandleOwner {
-  _handle?: object | null;
+  /** The constructor of `Socket` accepts this native handle where its types name only `BoundSocket`. */
+  _handle?: BoundSocket | null;
 }
 
 /** Constructor options of `Socket` that its types do not declare. */
 interface HandleOptions {
-  readonly handle: object;
   /** The handle is already reading; the new socket must not start it again. */
   readonly manualStart: true;
   readonly onread: OnReadOpts;

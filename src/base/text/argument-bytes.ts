@@ -43,7 +43,7 @@ function exactWords(file: string, decoded: readonly (string | undefined)[]): rea
 /** The inverse of `argumentBytes`. */
 export function exactText(bytes: Buffer): string {
   let text = "";
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const length = utf8Length(bytes, at);
     text +=
       length === 0

@@ -111,7 +111,7 @@ export class Writer {
   }
 
   private async write(changes: readonly Change[]): Promise<void> {
-    for (let rest = changes; rest.length > 0; ) {
+    for (let rest = changes; rest.length > 0;) {
       const txn = this.txnOf(rest, { isProbe: false });
       try {
         if ((await callWithRetries(() => txn.commit(), this.options.signal)).succeeded) {

@@ -4,10 +4,7 @@ import type { Text } from "./answers.js";
 
 /** What can be given for a range: a key, a prefix, or the first key and the one after the last. */
 export type Rangable =
-  | Range
-  | Text
-  | { readonly prefix: Text }
-  | { readonly start: Text; readonly end: Text };
+  Range | Text | { readonly prefix: Text } | { readonly start: Text; readonly end: Text };
 
 export class Range {
   readonly start: Buffer;

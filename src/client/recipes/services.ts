@@ -127,7 +127,7 @@ export class Services {
         for (const [key, entry] of copy) report(from, key, entry);
       });
       const changes = new CopyChanges<LiveEntry>(copies, report);
-      for (let shown: string | undefined; ; ) {
+      for (let shown: string | undefined; ;) {
         const startedMs = performance.now();
         const instances = merge(changes.takeValues());
         const text = JSON.stringify(instances);

@@ -162,7 +162,7 @@ interface FieldValue extends FieldSchema {
 function effectiveFields(bytes: Uint8Array, schema: Schema): readonly FieldValue[] {
   const fields: FieldValue[] = [];
   const last = new Map<number | "oneof", FieldValue>();
-  for (const reader = new ProtoReader(bytes); reader.more; ) {
+  for (const reader = new ProtoReader(bytes); reader.more;) {
     const tag = reader.tag();
     const field = schema[tag];
     if (field === undefined) {

@@ -157,7 +157,7 @@ export function retainedFrom(
 /** The lowest index for which the entries above it, up to `compactAt`, have at most `bytesMax` of data. */
 function lowestWithin(bytesMax: number, compactAt: Index, log: MemoryLog): Index {
   let low = log.firstIndex() - 1;
-  for (let high = compactAt; low < high; ) {
+  for (let high = compactAt; low < high;) {
     const middle = Math.floor((low + high) / 2);
     if (log.dataBytes(middle, compactAt) <= bytesMax) high = middle;
     else low = middle + 1;

@@ -58,8 +58,7 @@ export function checkReplace(replaced: MemberId, view: ClusterView): void {
 
 /** A change of the members, or a learner that gets the vote of `replaced`. */
 export type VoterChange =
-  | MemberChange
-  | { readonly kind: "replace"; readonly id: MemberId; readonly replaced: MemberId };
+  MemberChange | { readonly kind: "replace"; readonly id: MemberId; readonly replaced: MemberId };
 
 /** False for a change that can neither take a relay away nor change the voters. */
 export function dependsOnLinks(change: VoterChange): boolean {

@@ -32,7 +32,7 @@ export function withoutGapOperands(txn: Uint8Array, gaps: Gaps): Uint8Array {
 
 function moveOperand(compare: Uint8Array, gaps: Gaps): Uint8Array {
   let result: number = CompareResult.Equal;
-  for (const reader = new ProtoReader(compare); reader.more; ) {
+  for (const reader = new ProtoReader(compare); reader.more;) {
     const start = reader.position;
     const tag = reader.tag();
     const field = tag >>> 3;
@@ -53,7 +53,7 @@ function moveOperand(compare: Uint8Array, gaps: Gaps): Uint8Array {
 /** Maps the fields of a message whose fields are all messages. Copies nothing until `map` changes one. */
 function mapFields(message: Uint8Array, map: (field: number, part: Uint8Array) => Uint8Array): Uint8Array {
   let writer: ProtoWriter | undefined;
-  for (const reader = new ProtoReader(message); reader.more; ) {
+  for (const reader = new ProtoReader(message); reader.more;) {
     const start = reader.position;
     const field = reader.tag() >>> 3;
     const part = reader.slice();

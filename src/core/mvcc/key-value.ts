@@ -195,7 +195,7 @@ export class KeyValueHead {
     this.version = 0;
     this.lease = 0n;
     this.sizeBytes = 0;
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       const tag = bytes[at++]!;
       const numberAt = at;
       // Read a varint. The bytes may end in the middle of it; the check after the loop finds that.

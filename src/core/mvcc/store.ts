@@ -196,7 +196,7 @@ export class MvccStore {
 
   /** Errors: Compacted, if a compaction has waited too long for the next step. */
   private *whileHeld<Result>(hold: Hold, request: TxnRequest, steps: Steps<Result>): Steps<Result> {
-    for (let guess: ValueGuess | undefined; ; ) {
+    for (let guess: ValueGuess | undefined; ;) {
       const step = steps.next();
       if (step.done === true) return step.value;
       // Otherwise each operation would wait for its own read.

@@ -117,7 +117,7 @@ export class Transaction {
     const { start, end } = intervalOf(request);
     const prevKvs: Uint8Array[] = [];
     let deleted = 0;
-    for (let from: string | undefined = start; from !== undefined; ) {
+    for (let from: string | undefined = start; from !== undefined;) {
       const keys: KeyId[] = [];
       const keysMax = Math.max(1, this.stepEnd - counts.keysTouched);
       const examinedMax = keysMax * deletedPerKey;

@@ -92,7 +92,7 @@ function* holds(view: TransactionSource, compare: Compare, isLogged: boolean): S
   const purpose = isLogged ? "member" : "client";
   // The first key may decide, so the fetches begin small.
   let keysMax = readsPairs(compare) ? 1 : limits.applyStepKeys;
-  for (let from: string | undefined = start; from !== undefined && result; ) {
+  for (let from: string | undefined = start; from !== undefined && result;) {
     const fetchedEnd: string | undefined = readsPairs(compare)
       ? yield* fetchValues(view, { start: from, end }, { atMain: view.revision, keysMax, purpose })
       : undefined;

@@ -75,7 +75,7 @@ export class TxnReading {
   /** Measures the next pairs. Returns true after the last ones. */
   measure(): boolean {
     const { unmeasured, meters } = this;
-    for (let keysLeft: number = limits.sliceKeysMax; keysLeft > 0 && unmeasured.length > 0; ) {
+    for (let keysLeft: number = limits.sliceKeysMax; keysLeft > 0 && unmeasured.length > 0;) {
       const cursor = unmeasured.at(-1)!;
       const isDone = cursor.nextInto(meters.get(cursor)!, limits.sliceKeysMax, Number.POSITIVE_INFINITY);
       this.listBytes = Math.max(this.listBytes, cursor.listBytes);

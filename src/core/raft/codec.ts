@@ -118,7 +118,7 @@ const ids = (number: number): Field<readonly MemberId[]> => ({
     [number * 8]: (reader, before) => withItem(before, reader.uint64Big()),
     [number * 8 + wireBytes]: (reader, before) => {
       let list = before;
-      for (const packed = reader.message(); packed.more; ) list = withItem(list, packed.uint64Big());
+      for (const packed = reader.message(); packed.more;) list = withItem(list, packed.uint64Big());
       return list;
     },
   },

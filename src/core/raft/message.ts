@@ -182,10 +182,7 @@ export type MessageType = Message["type"];
 export type RoleMessage = Exclude<Message, VoteMessage | StorageMessage>;
 
 type StorageMessage =
-  | StorageAppendMessage
-  | StorageAppendResponse
-  | StorageApplyMessage
-  | StorageApplyResponse;
+  StorageAppendMessage | StorageAppendResponse | StorageApplyMessage | StorageApplyResponse;
 
 /** The messages that travel between members, with their numbers in raftpb.MessageType. */
 export const typeNumbers: Readonly<Record<Exclude<Message, StorageMessage>["type"], number>> = {

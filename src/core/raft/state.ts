@@ -33,8 +33,7 @@ export interface SoftState {
 type DropReason = "noLeader" | "transferring" | "removed" | "uncommittedBytes" | "malformed";
 
 export type ProposeOutcome =
-  | { readonly kind: "accepted" }
-  | { readonly kind: "dropped"; readonly reason: DropReason };
+  { readonly kind: "accepted" } | { readonly kind: "dropped"; readonly reason: DropReason };
 
 export const accepted: ProposeOutcome = { kind: "accepted" };
 

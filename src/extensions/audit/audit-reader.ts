@@ -87,13 +87,13 @@ async function* linesBackwards(path: string, start: Position | undefined): Async
 async function* linesOf(handle: FileHandle, { inode, offset }: Position): AsyncGenerator<ReadLine> {
   /** The beginning of these bytes is the end of a line that began before them. */
   let rest: Uint8Array = emptyBytes;
-  for (let end = offset; end > 0; ) {
+  for (let end = offset; end > 0;) {
     const begin = Math.max(0, end - auditLimits.readBytes);
     const block = Buffer.allocUnsafe(end - begin);
     await handle.read(block, 0, block.length, begin);
     const bytes = concatBytes([block, rest]);
     const first = begin === 0 ? 0 : bytes.indexOf(newline) + 1;
-    for (let lineEnd = bytes.length; lineEnd > first; ) {
+    for (let lineEnd = bytes.length; lineEnd > first;) {
       // The line before ends with a newline.
       const lineBegin = Math.max(first, bytes.lastIndexOf(newline, lineEnd - 2) + 1);
       const text = utf8Text(bytes.subarray(lineBegin, lineEnd)).trimEnd();

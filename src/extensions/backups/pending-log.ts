@@ -98,7 +98,7 @@ export class PendingLog {
     let newest: Entry | undefined;
     let isRough = this.chunk?.isRough ?? false;
     let after = before.last.index;
-    for (let freeBytes = stepBytes; freeBytes > 0 && this.hasMore(lastIndex); ) {
+    for (let freeBytes = stepBytes; freeBytes > 0 && this.hasMore(lastIndex);) {
       const timePoint = this.timePoints[this.encodedCount]!;
       const { index, revision, timeMs, isQuiet, hash } = timePoint;
       const earliestMs = index > after ? roughSince(timePoint, after) : undefined;

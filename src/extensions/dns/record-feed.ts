@@ -69,7 +69,7 @@ export class RecordFeed {
     await send({ kind: "start" });
     const cursor = member.keys.openRange({ ...wholeRange, ...this.span }, ownServer);
     // After `stop`, the thread may take no more messages.
-    for (let done = false; !done && !this.stopped; ) {
+    for (let done = false; !done && !this.stopped;) {
       const changes: RecordChange[] = [];
       done = cursor.nextInto({ take: (pair) => void changes.push(putChange(decodeKeyValue(pair))) });
       await send({ kind: "changes", changes });

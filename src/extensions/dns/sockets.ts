@@ -138,7 +138,7 @@ function serve(socket: Socket, answer: Answerer): void {
   socket.setTimeout(idleMs, () => socket.destroy());
   socket.on("error", () => socket.destroy());
   socket.on("drain", answerAll);
-  socket.on("data", (received) => {
+  socket.on("data", (received: Buffer) => {
     waiting = waiting.length === 0 ? received : Buffer.concat([waiting, received]);
     answerAll();
   });

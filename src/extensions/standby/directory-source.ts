@@ -166,7 +166,7 @@ export class DirectorySource implements Source {
     };
     // The replicator reports why the log cannot be read.
     const reading = read().catch(() => {});
-    for (let before = -1; before < batches; ) {
+    for (let before = -1; before < batches;) {
       before = batches;
       await atMost(standbyLimits.fenceMsMax, reading, clock);
     }

@@ -62,7 +62,7 @@ export class LogTail {
   async *next(backups: readonly BackupFiles[]): AsyncGenerator<Batch> {
     if (this.hasEnded) throw this.gone();
     let hasGap = false;
-    for (let read = ""; ; ) {
+    for (let read = ""; ;) {
       const current = this.backupsNow(backups);
       const segments = current.flatMap(lastOfEachWriter);
       const paths = segments.map(({ path }) => path);

@@ -14,7 +14,7 @@ export class UnreadData {
   }
 
   add(bytes: Buffer, start: number, end: number): void {
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       if (this.end === pageBytes) {
         this.pages.push(Buffer.allocUnsafeSlow(pageBytes));
         this.end = 0;

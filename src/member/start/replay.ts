@@ -27,7 +27,7 @@ export async function replayLog(
     const voters = core.state.membership.members().filter(({ isLearner }) => !isLearner);
     return voters.length === 1 && voters[0]!.id === id;
   };
-  for (let before = -1; core.applied < lastIndex && core.applied > before && (isForced || isOnlyVoter()); ) {
+  for (let before = -1; core.applied < lastIndex && core.applied > before && (isForced || isOnlyVoter());) {
     before = core.applied;
     try {
       await requests.linearize(ownServer);

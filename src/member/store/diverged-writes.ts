@@ -69,7 +69,7 @@ export class DivergedWrites {
       }));
       yield utf8Bytes(deletes.map(lineOf).join(""));
     }
-    for (let from = common + 1; from <= last; ) {
+    for (let from = common + 1; from <= last;) {
       const { text, next } = this.linesFrom(from);
       if (text !== "") yield utf8Bytes(text);
       from = next;

@@ -13,9 +13,7 @@ import type { Restart } from "./decide-start.js";
 import { peerCalls, surveyOptions } from "./peer-calls.js";
 
 export type MemberEnd =
-  | Restart
-  | { readonly kind: "removed" }
-  | { readonly kind: "failed"; readonly error: Error };
+  Restart | { readonly kind: "removed" } | { readonly kind: "failed"; readonly error: Error };
 
 /** Resolves when `server` has to be stopped. */
 export function endOf(server: RunningServer, { bootstrap }: ServerConfig): Promise<MemberEnd> {

@@ -62,7 +62,7 @@ export class EtcdFile implements FileBytes {
 
   private readNow(offset: number, length: number): Uint8Array {
     const bytes = allocateBytes(length);
-    for (let read = 0; read < length; ) {
+    for (let read = 0; read < length;) {
       const count = readSync(this.descriptor, bytes, read, length - read, offset + read);
       if (count === 0) throw new SnapshotError(`the file ends before byte ${offset + length}`);
       read += count;

@@ -126,7 +126,7 @@ export async function readSegment(path: string): Promise<Uint8Array> {
     const image = new Uint8Array(size);
     const part = allocateBytes(readBytes);
     let used = Math.min(size, readBytes);
-    for (let at = 0; at < size; ) {
+    for (let at = 0; at < size;) {
       const { bytesRead } = await readPart(fd, part, 0, Math.min(readBytes, size - at), at);
       if (bytesRead === 0) break;
       const read = part.subarray(0, bytesRead);

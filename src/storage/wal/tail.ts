@@ -45,8 +45,7 @@ export const sectorBytes = 512;
 
 /** The reason why reading stopped: an invalid frame, or a complete one whose checksum does not match. */
 export type BadRecord =
-  | Exclude<FrameRead, { kind: "frame" }>
-  | { readonly kind: "checksum"; readonly end: number };
+  Exclude<FrameRead, { kind: "frame" }> | { readonly kind: "checksum"; readonly end: number };
 
 /**
  * Judges the position `at` in the last segment, where reading stopped. Undefined: an incomplete write, which was

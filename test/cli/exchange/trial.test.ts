@@ -54,7 +54,7 @@ function resaved(random: Random, file: string): Buffer {
 }
 
 async function* inParts(random: Random, file: Buffer): AsyncGenerator<Uint8Array> {
-  for (let at = 0; at < file.length; ) {
+  for (let at = 0; at < file.length;) {
     const part = file.subarray(at, at + 1 + random.below(2_000));
     at += part.length;
     yield part;

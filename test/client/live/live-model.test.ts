@@ -1,5 +1,5 @@
 /** A live copy has exactly the keys of the store after any changes, lost connections and compactions, and its changes lead there. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { connect, del, put, type RequestOp } from "../../../src/client/index.js";
 import { startServer } from "../../../src/embedded/testing.js";
@@ -79,7 +79,7 @@ async function stored(): Promise<Map<string, string>> {
 }
 
 test("the copy and its changes agree with the store", async () => {
-  const property = fc.asyncProperty(fc.array(steps, { maxLength: 40 }), async (all) => {
+  const property = fc.property(fc.array(steps, { maxLength: 40 }), async (all) => {
     await using cut = connect({ endpoints: [proxy.endpoint], timeouts: { dialMs: 100 } });
     await using copy = await cut.live("p/", { timeoutMs: patienceMs });
     const replayed = new Map(copy);

@@ -1,6 +1,6 @@
 /** If these fail, a member applies other requests than its clients sent, or etcd's tools can not read its log. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { ProtoError, ProtoWriter } from "../../../src/base/protobuf/protowire.js";
@@ -30,8 +30,8 @@ const fields = fc.constantFrom(...Object.values(RequestField).filter((field) => 
 const bytes = fc.uint8Array({ maxLength: 300 });
 
 describe("a log entry", () => {
-  test("holds the bytes of the request unchanged", () => {
-    fc.assert(
+  test("holds the bytes of the request unchanged", async () => {
+    await fc.assert(
       fc.property(unsigned, fields, bytes, (id, field, body) => {
         const decoded = decodeRaftRequest(encodeRaftRequest({ id, identity: anonymous, field, body }));
         expect(decoded.id).toBe(id);
@@ -101,8 +101,8 @@ describe("a log entry", () => {
     expect(() => decodeRaftRequest(whole.subarray(0, 3))).toThrow(ProtoError);
   });
 
-  test("that is damaged is decoded or refused, without any other error", () => {
-    fc.assert(
+  test("that is damaged is decoded or refused, without any other error", async () => {
+    await fc.assert(
       fc.property(bytes, (garbage) => {
         try {
           decodeRaftRequest(garbage);
@@ -115,8 +115,8 @@ describe("a log entry", () => {
 });
 
 describe("requests about leases", () => {
-  test("grants are decoded unchanged, also by the generated codec", () => {
-    fc.assert(
+  test("grants are decoded unchanged, also by the generated codec", async () => {
+    await fc.assert(
       fc.property(signed, seconds, (id, ttlSeconds) => {
         const encoded = encodeLeaseGrant({ id, ttlSeconds });
         expect(decodeLeaseGrant(encoded)).toEqual({ id, ttlSeconds });
@@ -125,8 +125,8 @@ describe("requests about leases", () => {
     );
   });
 
-  test("ids are decoded unchanged, also by the generated codec", () => {
-    fc.assert(
+  test("ids are decoded unchanged, also by the generated codec", async () => {
+    await fc.assert(
       fc.property(signed, (id) => {
         expect(decodeLeaseId(encodeLeaseId(id))).toBe(id);
         expect(LeaseRevokeRequest.decode(encodeLeaseId(id))).toEqual({ ID: id });
@@ -134,9 +134,9 @@ describe("requests about leases", () => {
     );
   });
 
-  test("checkpoints are decoded unchanged, also by the generated codec", () => {
+  test("checkpoints are decoded unchanged, also by the generated codec", async () => {
     const item = fc.record({ id: signed, remainingSeconds: seconds });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(item, { maxLength: 20 }), (checkpoints) => {
         const encoded = encodeLeaseCheckpoints(checkpoints);
         expect(decodeLeaseCheckpoints(encoded)).toEqual(checkpoints);

@@ -2,7 +2,7 @@
  * Random transactions under random limits, each compared with what it does to a copy of the store without limits. If this fails,
  * somebody exceeds a limit, or is refused below it.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { StoreError } from "../../../src/base/etcd/errors.js";
 import { UsageLimits } from "../../../src/core/apply/usage-limits.js";
@@ -65,7 +65,7 @@ function isValid(request: TxnRequest): boolean {
   }
 }
 
-test("a write is refused exactly if it adds to what is limited, and ends above the limit", () => {
+test("a write is refused exactly if it adds to what is limited, and ends above the limit", async () => {
   const outcomes = { allowed: 0, refused: 0 };
   const limit = fc.record(maxima);
   const property = fc.property(
@@ -123,6 +123,6 @@ test("a write is refused exactly if it adds to what is limited, and ends above t
       expect(new UsageLimits({ ...deps, store: copyOf(bench) }).uses()).toEqual(usage.uses());
     },
   );
-  fc.assert(property, { numRuns: runs(200) });
+  await fc.assert(property, { numRuns: runs(200) });
   expect(Math.min(outcomes.allowed, outcomes.refused)).toBeGreaterThan(runs(20));
 });

@@ -3,7 +3,7 @@
  * permission: nested, by a range that two permissions cover in part, by `prev_kv`, or by a lease.
  */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { bytesToLatin1 } from "../../../src/base/bytes.js";
 import { StoreError } from "../../../src/base/etcd/errors.js";
@@ -31,7 +31,7 @@ const cluster = fc.record({
 });
 
 // Known bug (access): Nested transactions, and their `prev_kv` and leases, not checked (CVE-2026-33343, CVE-2026-44283).
-test("a transaction is allowed exactly if the user's roles together allow each of its parts", () => {
+test("a transaction is allowed exactly if the user's roles together allow each of its parts", async () => {
   const outcomes = { allowed: 0, denied: 0 };
   const property = fc.property(cluster, ({ roles, leased, request }) => {
     const { auth, leases, store } = freshAccess();
@@ -69,7 +69,7 @@ test("a transaction is allowed exactly if the user's roles together allow each o
     expect(check()).toBe(expected);
     outcomes[expected ? "allowed" : "denied"]++;
   });
-  fc.assert(property, { numRuns: runs(1_500) });
+  await fc.assert(property, { numRuns: runs(1_500) });
   expect(Math.min(outcomes.allowed, outcomes.denied)).toBeGreaterThan(runs(100));
 });
 

@@ -3,7 +3,7 @@
  * applies each entry at once, or refuses it. If this fails, a client loses a lease that it keeps alive, or keys stay
  * forever.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
 import { leaseMetrics } from "../../../src/core/lease/lease-metrics.js";
@@ -112,8 +112,8 @@ class Run {
   }
 }
 
-test("no lease ends early after changes of leader, every keep-alive is answered, and every expired lease ends", () => {
-  fc.assert(
+test("no lease ends early after changes of leader, every keep-alive is answered, and every expired lease ends", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 120 }), (steps) => {
       const run = new Run();
       run.table.countdowns.tick(run.nowMs);

@@ -1,5 +1,5 @@
 /** Random requests. They use few keys, so that they often touch the same ones. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type {
   Compare,
   CompareOperand,

@@ -4,7 +4,7 @@
  * members compare.
  */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { limits } from "../../../src/base/limits.js";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
@@ -67,8 +67,8 @@ const withPlainBytes = (fields: object): Record<string, unknown> =>
   );
 
 describe("decodes requests of the generated encoder", () => {
-  test("range", () => {
-    fc.assert(
+  test("range", async () => {
+    await fc.assert(
       fc.property(genRange, (request) => {
         const decoded = codec.decodeRangeRequest(gen.RangeRequest.encode(request).finish());
         expect(withPlainBytes(decoded)).toEqual(withPlainBytes(numbers(request)));
@@ -76,8 +76,8 @@ describe("decodes requests of the generated encoder", () => {
     );
   });
 
-  test("put, with any int64 as lease id", () => {
-    fc.assert(
+  test("put, with any int64 as lease id", async () => {
+    await fc.assert(
       fc.property(genPut, (request) => {
         const decoded = codec.decodePutRequest(gen.PutRequest.encode(request).finish());
         expect(withPlainBytes(decoded)).toEqual(withPlainBytes(request));
@@ -85,8 +85,8 @@ describe("decodes requests of the generated encoder", () => {
     );
   });
 
-  test("delete and compaction", () => {
-    fc.assert(
+  test("delete and compaction", async () => {
+    await fc.assert(
       fc.property(genDelete, int64, fc.boolean(), (request, revision, physical) => {
         const decoded = codec.decodeDeleteRangeRequest(gen.DeleteRangeRequest.encode(request).finish());
         expect(withPlainBytes(decoded)).toEqual(withPlainBytes(request));
@@ -98,8 +98,8 @@ describe("decodes requests of the generated encoder", () => {
 
   const op = (request: gen.RequestOp["request"]): gen.RequestOp => ({ request });
 
-  test("transactions with every kind of operation and of compare", () => {
-    fc.assert(
+  test("transactions with every kind of operation and of compare", async () => {
+    await fc.assert(
       fc.property(genRange, genPut, genDelete, bytes, int64, (range, put, deleteRange, key, n) => {
         const base = { result: 1, key, rangeEnd: key };
         const putOp = op({ $case: "requestPut", value: put });
@@ -200,8 +200,8 @@ describe("decodes requests of the generated encoder", () => {
   });
 
   // Known bug (network): Malformed protobuf crashed the server.
-  test("malformed bytes throw ProtoError and no other error", () => {
-    fc.assert(
+  test("malformed bytes throw ProtoError and no other error", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (wire) => {
         for (const decode of [
           codec.decodeRangeRequest,
@@ -240,9 +240,9 @@ const genPairOf = (pair: codec.KeyValue): GenKeyValue => ({
 });
 
 describe("stored pairs", () => {
-  test("have the same bytes as from the generated encoder, and decode as a whole and by field", () => {
+  test("have the same bytes as from the generated encoder, and decode as a whole and by field", async () => {
     const head = new KeyValueHead();
-    fc.assert(
+    await fc.assert(
       fc.property(pairFields, (pair) => {
         const stored = codec.encodeKeyValue(pair);
         expect(Buffer.compare(stored, GenKeyValue.encode(genPairOf(pair)).finish())).toBe(0);
@@ -375,8 +375,8 @@ describe("encodes answers like the generated encoder", () => {
     }
   };
 
-  test("range, put, delete, compaction", () => {
-    fc.assert(
+  test("range, put, delete, compaction", async () => {
+    await fc.assert(
       fc.property(headerFields, rangeResult, putResult, deleteResult, (header, ranged, put, deleted) => {
         const full = genHeader(header);
         same(
@@ -399,8 +399,8 @@ describe("encodes answers like the generated encoder", () => {
     );
   });
 
-  test("transactions, also nested ones", () => {
-    fc.assert(
+  test("transactions, also nested ones", async () => {
+    await fc.assert(
       fc.property(headerFields, txnResult, (header, result) => {
         same(
           codec.encodeTxnResponse(header, result),

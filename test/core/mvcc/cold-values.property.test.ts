@@ -2,7 +2,7 @@
  * Runs random requests on two stores: one has all values in memory, and the other has them on disk. If this fails, a result depends on
  * the cache, so members diverge, or a request blocks the event loop on the disk.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, expect, test } from "vitest";
 import { waitOver } from "../../../src/base/async/next-turn.js";
 import { type Steps, waitIn } from "../../../src/base/async/steps.js";
@@ -91,7 +91,7 @@ const layouts = fc.record({
 test("requests have the same results with values on disk, and wait for them instead of blocking", async () => {
   expect(testMemory.pool.overwritesFree).toBe(true);
   let waits = 0;
-  const property = fc.asyncProperty(layouts, fc.array(request, { minLength: 10 }), async (layout, ops) => {
+  const property = fc.property(layouts, fc.array(request, { minLength: 10 }), async (layout, ops) => {
     changeLimits(layout);
     const ordered = new MemoryOrderedStore();
     const log = await openOn(ordered, 9_000);

@@ -1,5 +1,5 @@
 /** The key index beside a map of keys. If it fails, a get returns the value of another key or misses an existing key, or counts are wrong. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { allKeys } from "../../../src/base/collections/key-interval.js";
 import { seededRandom } from "../../../src/base/prng.js";
@@ -9,7 +9,7 @@ import { runs } from "../../support/vitest/runs.js";
 const everything = Number.POSITIVE_INFINITY;
 
 function pruneAll(index: KeyIndex, compacted: number): void {
-  for (let from: string | undefined = ""; from !== undefined; ) from = index.prune(from, compacted, 200);
+  for (let from: string | undefined = ""; from !== undefined;) from = index.prune(from, compacted, 200);
 }
 
 function keyOf(number: number): string {
@@ -45,12 +45,12 @@ test("the index finds exactly the existing keys while leaves are emptied and joi
   }
 });
 
-test("any sequence of puts, deletes, gets and compactions gives the same versions as a map of keys", () => {
+test("any sequence of puts, deletes, gets and compactions gives the same versions as a map of keys", async () => {
   const step = fc.record({
     kind: fc.constantFrom("put", "put", "delete", "get", "compact"),
     number: fc.nat({ max: 300 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 200, maxLength: 1_000 }), (steps) => {
       const index = new KeyIndex();
       const versions = new Map<string, number>();

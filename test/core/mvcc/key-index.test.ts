@@ -128,7 +128,7 @@ test("order and counts stay right while keys are created and deleted between pru
       index.tombstone(index.idOf(key), ++main, 0);
       live.delete(key);
     }
-    for (let from: string | undefined = ""; from !== undefined; ) from = index.prune(from, main + 1, 500);
+    for (let from: string | undefined = ""; from !== undefined;) from = index.prune(from, main + 1, 500);
     expect(keysOf(index, allKeys, everything)).toEqual([...live].sort());
     expect(index.count(allKeys, everything)).toBe(live.size);
     expect(index.live).toBe(live.size);

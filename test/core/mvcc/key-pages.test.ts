@@ -49,7 +49,7 @@ class Model {
       });
       if (entry.revisions.length === 0) this.keys.delete(key);
     }
-    for (let from: string | undefined = ""; from !== undefined; )
+    for (let from: string | undefined = ""; from !== undefined;)
       from = this.index.prune(from, compacted, 100, (main, sub) => void dropped.push(`${main}.${sub}`));
     same(dropped.sort(), expected.sort());
   }

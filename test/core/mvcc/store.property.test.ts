@@ -3,7 +3,7 @@
  * clients read something that was never written, or cannot read something that was.
  */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, expect, test, vi } from "vitest";
 import { finish, type Steps } from "../../../src/base/async/steps.js";
 import { StoreError } from "../../../src/base/etcd/errors.js";
@@ -256,9 +256,9 @@ test.each([
   { name: "with all pairs of transactions read afterwards", txnKeysAtOnceMax: 0, answerStepBytes: 0 },
 ])(
   "any sequence of requests, compactions and restarts gives the same answers as a list of all writes, $name",
-  ({ name: _, ...changed }) => {
+  async ({ name: _, ...changed }) => {
     Object.assign(limits, changed);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 1, maxLength: 40 }), (steps) => {
         const pair = new StoreWithModel();
         for (const next of steps) pair.run(next);
@@ -269,8 +269,8 @@ test.each([
   },
 );
 
-test("the order in which index and log are pruned does not change any read", () => {
-  fc.assert(
+test("the order in which index and log are pruned does not change any read", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 5, maxLength: 30 }), fc.boolean(), (steps, logFirst) => {
       const pair = new StoreWithModel();
       for (const next of steps) pair.run(next);
@@ -288,8 +288,8 @@ test("the order in which index and log are pruned does not change any read", () 
   );
 });
 
-test("a transaction that fails leaves no trace", () => {
-  fc.assert(
+test("a transaction that fails leaves no trace", async () => {
+  await fc.assert(
     fc.property(fc.array(putRequest, { maxLength: 10 }), txnRequest, (puts, request) => {
       const pair = new StoreWithModel();
       for (const first of puts) pair.run({ kind: "put", request: first });
@@ -310,8 +310,8 @@ test("a transaction that fails leaves no trace", () => {
   );
 });
 
-test("a member at which no client waits writes and refuses the same, and reads no pair for the answer", () => {
-  fc.assert(
+test("a member at which no client waits writes and refuses the same, and reads no pair for the answer", async () => {
+  await fc.assert(
     fc.property(fc.array(putRequest, { maxLength: 10 }), txnRequest, (puts, request) => {
       const [awaited, unawaited] = [true, false].map((isAwaited) => {
         const pair = new StoreWithModel();

@@ -271,7 +271,7 @@ describe("a range in slices", () => {
     expect([cursor.count, cursor.more]).toEqual([20, true]);
     const sizes: number[] = [];
     const keys: string[] = [];
-    for (let done = false; !done; ) {
+    for (let done = false; !done;) {
       const slice = nextSlice(cursor);
       done = slice.done;
       sizes.push(slice.kvs.length);

@@ -1,6 +1,6 @@
 /** If the encoding is wrong, etcd's tools cannot read the log, and members of different versions cannot work together. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { emptyBytes, equalBytes, utf8Bytes } from "../../../src/base/bytes.js";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
@@ -155,8 +155,8 @@ describe("the encoding equals bytes that etcd 3.7 wrote into its log", () => {
 });
 
 describe("decoding returns the encoded value, and agrees with the codec generated from the schema", () => {
-  it("entries", () => {
-    fc.assert(
+  it("entries", async () => {
+    await fc.assert(
       fc.property(entry, (given) => {
         const encoded = encodeEntry(given);
         expect(encoded).toHaveLength(codec.entrySizeBytes(given));
@@ -171,8 +171,8 @@ describe("decoding returns the encoded value, and agrees with the codec generate
     );
   });
 
-  it("hard states, configuration states and snapshots", () => {
-    fc.assert(
+  it("hard states, configuration states and snapshots", async () => {
+    await fc.assert(
       fc.property(count, id, snapshot, (number, vote, given) => {
         const state = { term: number, vote, commit: number };
         expect(codec.decodeHardState(codec.encodeHardState(state))).toEqual(state);
@@ -190,8 +190,8 @@ describe("decoding returns the encoded value, and agrees with the codec generate
     );
   });
 
-  it("membership changes", () => {
-    fc.assert(
+  it("membership changes", async () => {
+    await fc.assert(
       fc.property(confChange, confChangeV2, (first, second) => {
         expect(plain(codec.decodeConfChange(codec.encodeConfChange(first)))).toEqual(first);
         expect(plain(codec.decodeConfChangeV2(codec.encodeConfChangeV2(second)))).toEqual(second);
@@ -205,8 +205,8 @@ describe("decoding returns the encoded value, and agrees with the codec generate
     );
   });
 
-  it("messages", () => {
-    fc.assert(
+  it("messages", async () => {
+    await fc.assert(
       fc.property(message, (given) => {
         const encoded = encodeMessage(given);
         expect(plain(decodeMessage(encoded))).toEqual(given);
@@ -272,8 +272,8 @@ describe("an invalid message is rejected", () => {
     expect(() => decodeMessage(encoded)).toThrow(ProtoError);
   });
 
-  it("decodes any bytes or throws a ProtoError, never another error", () => {
-    fc.assert(
+  it("decodes any bytes or throws a ProtoError, never another error", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (given) => {
         try {
           decodeMessage(given);

@@ -1,5 +1,5 @@
 /** The entries in memory. If one changed, followers that lag would get a wrong log. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { dataBytes } from "../../../src/core/raft/entry-page.js";
 import { MemoryLog } from "../../../src/core/raft/log-store.js";
@@ -27,8 +27,8 @@ describe("the entries in memory", () => {
     },
   );
 
-  it("behaves like one list, also when a new leader replaces entries", () => {
-    fc.assert(
+  it("behaves like one list, also when a new leader replaces entries", async () => {
+    await fc.assert(
       fc.property(fc.array(steps, { minLength: 4, maxLength: 12 }), (plan) => {
         const log = new MemoryLog(testMemory.pool);
         let cut = 0;

@@ -1,5 +1,5 @@
 /** If the log returns a wrong term or entry, members disagree about the committed entries. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { limits } from "../../../src/base/limits.js";
 import { entrySizeBytes } from "../../../src/core/raft/codec.js";
@@ -270,7 +270,7 @@ describe("the log", () => {
     expect(ids(log.entriesFrom(10, noLimit))).toEqual(["2/10"]);
   });
 
-  it("behaves like a plain list under appends, replacements, writes and compactions", () => {
+  it("behaves like a plain list under appends, replacements, writes and compactions", async () => {
     const action = fc.oneof(
       fc.record({
         do: fc.constant("append" as const),
@@ -280,7 +280,7 @@ describe("the log", () => {
       fc.record({ do: fc.constant("stable" as const), at: fc.nat(20), count: fc.constant(0) }),
       fc.record({ do: fc.constant("compact" as const), at: fc.nat(20), count: fc.constant(0) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(action, { maxLength: 30 }), (actions) => {
         const stable = logOf(members);
         const log = new RaftLog(stable, noLimit, etcdShares);

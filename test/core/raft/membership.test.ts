@@ -1,5 +1,5 @@
 /** All members must apply the same membership changes. With a wrong quorum, entries are committed without a majority. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { emptyBytes, utf8Bytes } from "../../../src/base/bytes.js";
 import type { ChangeContext } from "../../../src/core/raft/changes/compute.js";
@@ -262,8 +262,8 @@ describe("any sequence of changes", () => {
     }
   };
 
-  it("has the same result through a joint configuration as one by one", () => {
-    fc.assert(
+  it("has the same result through a joint configuration as one by one", async () => {
+    await fc.assert(
       fc.property(fc.array(change, { minLength: 1, maxLength: 6 }), fc.boolean(), (changes, autoLeave) => {
         const base = start([1n, 2n]);
         const joint = orError(() => enterJoint(base, changes, { ...context, autoLeave }));
@@ -284,8 +284,8 @@ describe("any sequence of changes", () => {
     );
   });
 
-  it("leads to a configuration that can be restored", () => {
-    fc.assert(
+  it("leads to a configuration that can be restored", async () => {
+    await fc.assert(
       fc.property(fc.array(change, { minLength: 2, maxLength: 6 }), fc.boolean(), (changes, autoLeave) => {
         const joint = orError(() => enterJoint(start([1n, 2n, 3n]), changes, { ...context, autoLeave }));
         if (joint === undefined) return;

@@ -136,7 +136,7 @@ export class Network {
 
   /** Delivers messages until no member has work left. */
   run(): void {
-    for (let busy = true; busy; ) {
+    for (let busy = true; busy;) {
       busy = false;
       for (const peer of this.peers.values()) {
         for (const message of peer.drain()) {

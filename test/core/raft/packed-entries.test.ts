@@ -1,5 +1,5 @@
 /** Older entries of the log are packed. If unpacking changed an entry, followers that lag would get a wrong log. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { limits } from "../../../src/base/limits.js";
 import { dataBytes } from "../../../src/core/raft/entry-page.js";
@@ -25,8 +25,8 @@ describe("packed entries", () => {
     },
   );
 
-  it("are read unchanged, whatever entries are dropped", () => {
-    fc.assert(
+  it("are read unchanged, whatever entries are dropped", async () => {
+    await fc.assert(
       fc.property(fc.array(steps, { maxLength: 25 }), (plan) => {
         const pages = new PackedEntries(testMemory.pool);
         let model: Entry[] = [];

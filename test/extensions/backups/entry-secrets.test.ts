@@ -1,6 +1,6 @@
 /** If these fail, the reader of a backup can log in, or a member does not recognise its own log in the archive. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { bytesToLatin1 } from "../../../src/base/bytes.js";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
@@ -39,8 +39,8 @@ test.for([
   ["ours", (data: Uint8Array) => data],
   ["etcd", asEtcd],
   ["a standby", atStandby],
-] as const)("a login in the log of %s loses its token, and keeps its id", ([, wrap]) => {
-  fc.assert(
+] as const)("a login in the log of %s loses its token, and keeps its id", async ([, wrap]) => {
+  await fc.assert(
     fc.property(fc.stringMatching(/^[a-zA-Z]{16}$/), (token) => {
       const data = wrap(login(token));
       const archived = withoutSecrets(data);

@@ -1,6 +1,6 @@
 /** If this fails, a restore to a revision or time brings back another state than the cluster had then. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { bytesToLatin1, utf8Bytes } from "../../../src/base/bytes.js";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
@@ -160,7 +160,7 @@ async function take(member: ArchivedMember, step: Step, next: number): Promise<v
 }
 
 test("a restore brings back the keys, leases and users of any revision and time", async () => {
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(step, { minLength: 1, maxLength: 60 }),
     fc.nat(),
     async (steps, choice) => {

@@ -34,7 +34,7 @@ test("samples hold the work since the one before, of the last hour", async () =>
       slowest: new SlowRequests(clock.nowMs),
     },
   });
-  const advance = (ms: number) => clock.advance(ms, () => new Promise(setImmediate));
+  const advance = (ms: number) => clock.advance(ms, () => new Promise((resolve) => setImmediate(resolve)));
   for (const ms of [2, 4]) writes.add(ms);
   await advance(10_000);
   const [first] = history.after(0);

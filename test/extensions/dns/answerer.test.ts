@@ -1,6 +1,6 @@
 /** What the DNS server does with input that is damaged, hostile or early. The usual answers are compared in coredns.test.ts. */
 import { type Answer, type DecodedPacket, decode, encode } from "dns-packet";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeEach, describe, expect, test } from "vitest";
 import { DnsAnswerer } from "../../../src/extensions/dns/answerer.js";
 import { dnsLimits } from "../../../src/extensions/dns/limits.js";
@@ -118,7 +118,7 @@ describe("a damaged record", () => {
 describe("a message", () => {
   beforeEach(() => load({ web: '{"host":"10.0.0.1"}', a: '{"host":"10.0.0.2"}' }));
 
-  test("of any bytes gets an answer with its own id, or none", () => {
+  test("of any bytes gets an answer with its own id, or none", async () => {
     const valid = questionBytes({ name: "web.zone.test", type: "A" }, 7, { ednsBytes: 1_232 });
     const changed = fc
       .array(fc.tuple(fc.nat(valid.length - 1), fc.nat(255)), { minLength: 1, maxLength: 4 })
@@ -129,7 +129,7 @@ describe("a message", () => {
       });
     const cut = fc.nat(valid.length).map((length) => Buffer.from(valid.subarray(0, length)));
     const any = fc.uint8Array({ maxLength: 600 }).map((bytes) => Buffer.from(bytes));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(changed, cut, any), fc.boolean(), (message, overTcp) => {
         const answer = answerer.answer(message, { overTcp });
         if (answer === undefined) return message.length < 12 || (message[2]! & 0x80) !== 0;

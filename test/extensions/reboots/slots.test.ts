@@ -1,5 +1,5 @@
 /** If these rules break, more machines than allowed reboot at once, or one never gets its turn. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { rebootLimits } from "../../../src/extensions/reboots/limits.js";
 import { readGroups } from "../../../src/extensions/reboots/rules/group.js";
@@ -32,8 +32,8 @@ describe("any order of requests", () => {
     fc.record({ kind: fc.constant("race" as const), machine, other: machine }),
   );
 
-  test("never has more holders than slots, and each machine has its turn once the others are back", () => {
-    fc.assert(
+  test("never has more holders than slots, and each machine has its turn once the others are back", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 3 }), fc.array(step, { maxLength: 60 }), (slots, steps) => {
         const fleet = new RebootingFleet();
         fleet.configure({ slots });

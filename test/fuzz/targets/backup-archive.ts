@@ -43,7 +43,7 @@ export const target: FuzzTarget = {
     ]),
   ],
   repair(input) {
-    for (let at = fileHeadBytes; at + recordHeadBytes <= input.length; ) {
+    for (let at = fileHeadBytes; at + recordHeadBytes <= input.length;) {
       const start = at + recordHeadBytes;
       const content = input.subarray(start, start + input.readUInt32LE(at));
       input.writeUInt32LE(content.length, at);

@@ -12,7 +12,7 @@ function messagesIn(chunks: readonly Buffer[]): readonly string[] {
     messages.push(`${compressed} ${Buffer.from(bytes).toString("hex")}`);
     if (bytes.length % 2 === 1) reader.pause();
   });
-  for (const chunk of chunks) for (let at = 0; at < chunk.length; ) at = reader.push(chunk, at, chunk.length);
+  for (const chunk of chunks) for (let at = 0; at < chunk.length;) at = reader.push(chunk, at, chunk.length);
   return [...messages, `${reader.begunBytes} bytes left`];
 }
 

@@ -23,7 +23,7 @@ class OneTimer implements Clock {
 
   /** Moves the time in steps of 10 ms. */
   pass(ms: number): void {
-    for (const untilMs = this.nowTime + ms; this.nowTime < untilMs; ) {
+    for (const untilMs = this.nowTime + ms; this.nowTime < untilMs;) {
       this.nowTime += 10;
       this.fireDue();
     }

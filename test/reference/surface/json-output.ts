@@ -3,13 +3,9 @@
  * every field from the types of what the commands print, and reads the fields from the printer's output.
  */
 import { basename } from "node:path";
-import type { Node, ObjectLiteralExpression } from "typescript/unstable/ast";
-import {
-  isCallExpression,
-  isObjectLiteralExpression,
-  isPropertyAssignment,
-} from "typescript/unstable/ast/is";
-import { type Checker, type Project, type Type, TypeFlags } from "typescript/unstable/sync";
+import type { Node, ObjectLiteralExpression } from "typescript/ast";
+import { isCallExpression, isObjectLiteralExpression, isPropertyAssignment } from "typescript/ast/is";
+import { type Checker, type Project, type Type, TypeFlags } from "typescript/sync";
 import { renderJson } from "../../../src/cli/printers/json.js";
 import type { Printable } from "../../../src/cli/printers/printable.js";
 

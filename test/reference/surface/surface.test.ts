@@ -4,7 +4,7 @@
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { API, type Project } from "typescript/unstable/sync";
+import { API, type Project } from "typescript/sync";
 import { expect, onTestFinished, test } from "vitest";
 import { upgradeStepsAfter } from "../../support/changelog.js";
 import { lastRelease } from "../../support/releases.js";
@@ -31,7 +31,7 @@ function* exportedNames({ checker, program }: Project): Generator<string> {
 test("nothing has left the public surface without an upgrade step, and the list has all of it", async () => {
   const api = new API({ cwd: root });
   onTestFinished(() => api.close());
-  const [project] = api.updateSnapshot({ openProjects: [join(root, "tsconfig.json")] }).getProjects();
+  const [project] = api.createSnapshot({ openProjects: [join(root, "tsconfig.json")] }).getProjects();
   const now = new Set([...(await tableEntries()), ...jsonEntries(project!), ...exportedNames(project!)]);
   const listed = readFileSync(listFile, "utf8").split("\n").filter(Boolean);
   const lost = listed.filter((entry) => !now.has(entry));

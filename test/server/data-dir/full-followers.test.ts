@@ -46,7 +46,7 @@ async function cluster(count: number, smallCount: number, flags: readonly string
 async function put({ endpoint }: RunningMember, count: number): Promise<void> {
   const client = await RawClient.connect(endpoint);
   onTestFinished(() => void client.close());
-  for (let at = 0; at < count; ) {
+  for (let at = 0; at < count;) {
     const request = newMessage(pb.PutRequest, { key: Buffer.from(`k${at}`), value: Buffer.alloc(mib) });
     try {
       await client.call("/etcdserverpb.KV/Put", pb.PutRequest, pb.PutResponse, request);

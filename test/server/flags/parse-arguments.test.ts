@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { applyArguments, goFlag, UsageError } from "../../../src/base/flags/arguments.js";
 import { extensions } from "../../../src/server/extensions.js";
@@ -108,13 +108,13 @@ describe("mistakes are reported with etcd's messages", () => {
     expect(usageErrorOf(...args)).toEqual(message);
   });
 
-  test("no command line causes any error other than a usage error", () => {
+  test("no command line causes any error other than a usage error", async () => {
     const word = fc.oneof(
       fc.string(),
       fc.constantFrom(...etcdFlagNames).map((name) => `--${name}`),
       fc.tuple(fc.constantFrom(...etcdFlagNames), fc.string()).map(([name, text]) => `--${name}=${text}`),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(word, { maxLength: 6 }), (args) => {
         try {
           apply(...args);

@@ -55,7 +55,7 @@ export class FullQuorum {
     const { client, dice } = this;
     const { scheduler } = this.deps;
     this.fill(full);
-    for (const untilUs = scheduler.nowUs + noticeUs; await this.put(roomy); ) {
+    for (const untilUs = scheduler.nowUs + noticeUs; await this.put(roomy);) {
       expect(scheduler.nowUs < untilUs, `${roomy.name} admits puts although no quorum has room`);
       await client.sleep(dice.exponential(10_000));
     }

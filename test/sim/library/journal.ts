@@ -88,7 +88,7 @@ export class Journal {
     const repeated = this.changes
       .filter((change) => change.revision <= revision)
       .map((change) => ({ ...change, value: written(change) }));
-    for (let at = 0; at < repeated.length; ) {
+    for (let at = 0; at < repeated.length;) {
       const [first] = repeated.slice(at, at + 1);
       const together = repeated.slice(at).filter((change) => change.revision === first!.revision);
       const operations: RequestOp[] = together.map(({ key, value }) =>

@@ -19,7 +19,7 @@ export async function bundleWorker(program: string): Promise<Bundle> {
     bundle: true,
     platform: "node",
     format: "esm",
-    target: "node20",
+    target: "node26",
     logLevel: "error",
     // CommonJS packages call `require` for the modules of Node.js.
     banner: {

@@ -1,7 +1,7 @@
 /** Files of our writer have what was written, and bbolt itself reads them; files of bbolt are read as they were written. */
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { bytesToLatin1 } from "../../../src/base/bytes.js";
 import { pageBytes, pageKinds } from "../../../src/storage/etcd/bbolt/format.js";
@@ -36,7 +36,7 @@ const buckets = fc.record({ key: pairs, lease: pairs, meta: pairs });
 /** Elements in each branch page of a file. */
 function childCounts(file: Buffer): number[] {
   const counts: number[] = [];
-  for (let id = 2; id * pageBytes < file.length; ) {
+  for (let id = 2; id * pageBytes < file.length;) {
     const at = id * pageBytes;
     if (file.readUInt16LE(at + 8) === pageKinds.branch) counts.push(file.readUInt16LE(at + 10));
     id += 1 + file.readUInt32LE(at + 12);
@@ -56,8 +56,8 @@ const many: Buckets = {
   large: [["a", "1".repeat(900_000)]],
 };
 
-test("a file has the pairs that were written, and no branch with a single child", () => {
-  fc.assert(
+test("a file has the pairs that were written, and no branch with a single child", async () => {
+  await fc.assert(
     fc.property(buckets, (written) => {
       const file = writeDatabase(written);
       expect(readDatabase(file)).toEqual(written);
@@ -74,9 +74,9 @@ test("a cut file is refused, wherever it ends", () => {
   }
 });
 
-test("a changed byte gives an error or other content, but never a read outside of the file or an endless one", () => {
+test("a changed byte gives an error or other content, but never a read outside of the file or an endless one", async () => {
   const file = writeDatabase({ key: manyPairs.slice(0, 300), lease: [["a", "b"]] });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(fc.nat(file.length - 1), fc.nat(255)), { minLength: 1, maxLength: 4 }),
       (changes) => {

@@ -1,6 +1,6 @@
 /** Whatever a store holds, the store that is restored from its snapshot has the same revisions, leases and alarms. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
 import { bytesToLatin1, emptyBytes } from "../../../src/base/bytes.js";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
@@ -87,7 +87,7 @@ async function textOf(store: LevelRevisionStore) {
 }
 
 test("a store restored from a snapshot has the same content", async () => {
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(write, { maxLength: 60 }),
     fc.uniqueArray(leaseId, { maxLength: 20 }),
     async (writes, leases) => {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { crc32c } from "../../../src/base/crc32c.js";
 import { limits } from "../../../src/base/limits.js";
@@ -27,7 +27,7 @@ const ascending = fc
   .map((records) => records.sort(order));
 
 describe("blocks", () => {
-  it("return all packed records, in order and by search", () => {
+  it("return all packed records, in order and by search", async () => {
     const property = fc.property(ascending, (records) => {
       const blocks = [...packBlocks(columnsOf(records), testMemory.pool)];
       const decoded = blocks.map((block) => decodeBlock(Buffer.from(block.bytes), block) as Block);
@@ -42,7 +42,7 @@ describe("blocks", () => {
         records.findIndex((r) => r.main === main && r.sub === sub + 6),
       );
     });
-    fc.assert(property, { numRuns: runs(300) });
+    await fc.assert(property, { numRuns: runs(300) });
   });
 
   it("have the documented layout", () => {
@@ -93,7 +93,7 @@ describe("blocks", () => {
 });
 
 describe("block keys", () => {
-  it("sort like revisions and decode to the same values", () => {
+  it("sort like revisions and decode to the same values", async () => {
     const key = fc.record({
       main: fc.nat({ max: Number.MAX_SAFE_INTEGER }),
       sub: fc.nat({ max: subMax }),
@@ -106,7 +106,7 @@ describe("block keys", () => {
       if (revisions !== 0)
         expect(Math.sign(Buffer.compare(encodeBlockKey(a), encodeBlockKey(b)))).toBe(revisions);
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 });
 

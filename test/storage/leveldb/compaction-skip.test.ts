@@ -1,5 +1,5 @@
 /** If a compaction skips a block that it must not, deleted keys come back at the next start, or members report different hashes. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, expect, test } from "vitest";
 import { CompactionHash } from "../../../src/core/mvcc/compaction-hash.js";
 import type { RevisionRecord } from "../../../src/core/mvcc/contract.js";
@@ -51,26 +51,22 @@ test("a compaction looks only at the blocks with new or dead revisions", async (
 test("a compaction that skips blocks leaves the same revisions and hash as one that reads all", async () => {
   const write = fc.record({ key: fc.nat(30), isDelete: fc.boolean(), count: fc.integer({ min: 1, max: 4 }) });
   const round = fc.record({ writes: fc.array(write, { maxLength: 8 }), lag: fc.nat(3) });
-  const property = fc.asyncProperty(
-    fc.array(round, { minLength: 6 }),
-    fc.boolean(),
-    async (rounds, hasHeads) => {
-      changeLimits({ blockBytesMax: 120, blockInFileBytesMin: 40, blockReadBytesMax: 400 });
-      changeLimits({ compactionSliceBytes: 200, headPairBytesMin: hasHeads ? 1 : 1_000, headsPartMax: 9 });
-      const both = [await openStore({ skips: true }), await openStore({ skips: false })] as const;
-      const name = (key: number) => `${100 + key}`;
-      for (const { writes, lag } of rounds) {
-        for (const { store } of both) {
-          for (const { key, isDelete, count } of writes) {
-            if (isDelete) store.deleteRange(del(name(key), name(key + count)));
-            else for (let at = key; at < key + count; at++) store.put(put(name(at), "value"));
-          }
+  const property = fc.property(fc.array(round, { minLength: 6 }), fc.boolean(), async (rounds, hasHeads) => {
+    changeLimits({ blockBytesMax: 120, blockInFileBytesMin: 40, blockReadBytesMax: 400 });
+    changeLimits({ compactionSliceBytes: 200, headPairBytesMin: hasHeads ? 1 : 1_000, headsPartMax: 9 });
+    const both = [await openStore({ skips: true }), await openStore({ skips: false })] as const;
+    const name = (key: number) => `${100 + key}`;
+    for (const { writes, lag } of rounds) {
+      for (const { store } of both) {
+        for (const { key, isDelete, count } of writes) {
+          if (isDelete) store.deleteRange(del(name(key), name(key + count)));
+          else for (let at = key; at < key + count; at++) store.put(put(name(at), "value"));
         }
-        const revision = both[0].store.revision - lag;
-        if (revision <= Math.max(both[0].store.compactedRevision, 0)) continue;
-        expect((await both[0].compact(revision)).outcome).toEqual((await both[1].compact(revision)).outcome);
       }
-    },
-  );
+      const revision = both[0].store.revision - lag;
+      if (revision <= Math.max(both[0].store.compactedRevision, 0)) continue;
+      expect((await both[0].compact(revision)).outcome).toEqual((await both[1].compact(revision)).outcome);
+    }
+  });
   await fc.assert(property, { numRuns: runs(40) });
 });

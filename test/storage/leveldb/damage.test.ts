@@ -1,5 +1,5 @@
 /** Damaged data on disk must be detected and never returned to a client. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { DamageError } from "../../../src/base/etcd/errors.js";
 import { recordKinds } from "../../../src/storage/leveldb/keys.js";
@@ -26,7 +26,7 @@ function flipBit(value: Uint8Array, bit: number): Uint8Array {
 
 describe("a flipped bit", () => {
   it("in a block is detected when the block is read, and no data of the block is returned", async () => {
-    const property = fc.asyncProperty(fc.nat(), async (bit) => {
+    const property = fc.property(fc.nat(), async (bit) => {
       const ordered = await filled();
       const store = await openOn(ordered, 0);
       ordered.damage(recordKinds.block, (value) => flipBit(value, bit));
@@ -40,7 +40,7 @@ describe("a flipped bit", () => {
 
   it("in a state record or in the mark stops the start", async () => {
     for (const kind of [recordKinds.state, recordKinds.mark]) {
-      const property = fc.asyncProperty(fc.nat(), async (bit) => {
+      const property = fc.property(fc.nat(), async (bit) => {
         const ordered = await filled();
         ordered.damage(kind, (value) => flipBit(value, bit));
         await expect(openOn(ordered)).rejects.toThrow(DamageError);

@@ -1,5 +1,5 @@
 /** Dead revisions stay on disk. If these fail, a deleted key comes back, members report different hashes, or the disk fills. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, expect, test, vi } from "vitest";
 import { finish } from "../../../src/base/async/steps.js";
 import { seededRandom } from "../../../src/base/prng.js";
@@ -67,51 +67,44 @@ test("a store with dead revisions equals one without, also after a crash at any 
     steps: fc.nat(6),
     restarts: fc.boolean(),
   });
-  const property = fc.asyncProperty(
-    fc.array(round, { minLength: 6 }),
-    fc.boolean(),
-    async (rounds, hasHeads) => {
-      changeLimits({
-        blockBytesMax: 120,
-        blockInFileBytesMin: 60,
-        blockFileBytes: 500,
-        restoreRunBytes: 350,
-      });
-      changeLimits({
-        sliceBlocksMax: 3,
-        reclaimStepBytes: 100,
-        headPairBytesMin: hasHeads ? 1 : 1_000,
-        headsPartMax: 9,
-      });
-      const erased = await start();
-      let marked = await start();
-      for (const { writes, lag, steps, restarts } of rounds) {
-        for (const { mvcc, remove } of [erased, marked]) {
-          for (const { key, isDelete, count } of writes) {
-            if (isDelete) remove(`${100 + key}`, `${100 + key + count}`);
-            else for (let at = key; at < key + count; at++) mvcc.put(put(`${100 + at}`, "value"));
-          }
-        }
-        const revision = erased.mvcc.revision - lag;
-        if (revision <= Math.max(erased.mvcc.compactedRevision, 0)) continue;
-        const [hash] = await Promise.all([
-          marked.compact(revision),
-          steps % 2 === 0 || reclaimAll(marked.log),
-        ]);
-        expect(hash).toEqual(await erased.compact(revision));
-        await erased.log.defragment();
-        const live = names(await recordsOnDisk(erased.ordered));
-        for (let step = 0; step <= steps; step++) {
-          if (step > 0) await marked.log.reclaim();
-          const restarted = await start(marked.ordered.afterPowerCut());
-          expect(restarted.keys()).toEqual(erased.keys());
-          expect(restarted.log.sizeInUseBytes).toBe(marked.log.sizeInUseBytes);
-          for (const { log } of [marked, restarted]) expect(names(await storedRecords(log))).toEqual(live);
-          if (restarts && step === steps) marked = restarted;
+  const property = fc.property(fc.array(round, { minLength: 6 }), fc.boolean(), async (rounds, hasHeads) => {
+    changeLimits({
+      blockBytesMax: 120,
+      blockInFileBytesMin: 60,
+      blockFileBytes: 500,
+      restoreRunBytes: 350,
+    });
+    changeLimits({
+      sliceBlocksMax: 3,
+      reclaimStepBytes: 100,
+      headPairBytesMin: hasHeads ? 1 : 1_000,
+      headsPartMax: 9,
+    });
+    const erased = await start();
+    let marked = await start();
+    for (const { writes, lag, steps, restarts } of rounds) {
+      for (const { mvcc, remove } of [erased, marked]) {
+        for (const { key, isDelete, count } of writes) {
+          if (isDelete) remove(`${100 + key}`, `${100 + key + count}`);
+          else for (let at = key; at < key + count; at++) mvcc.put(put(`${100 + at}`, "value"));
         }
       }
-    },
-  );
+      const revision = erased.mvcc.revision - lag;
+      if (revision <= Math.max(erased.mvcc.compactedRevision, 0)) continue;
+      const [hash] = await Promise.all([marked.compact(revision), steps % 2 === 0 || reclaimAll(marked.log)]);
+      expect(hash).toEqual(await erased.compact(revision));
+      await erased.log.defragment();
+      const live = names(await recordsOnDisk(erased.ordered));
+      for (let step = 0; step <= steps; step++) {
+        if (step > 0) await marked.log.reclaim();
+        const restarted = await start(marked.ordered.afterPowerCut());
+        expect(restarted.keys()).toEqual(erased.keys());
+        expect(restarted.log.sizeInUseBytes).toBe(marked.log.sizeInUseBytes);
+        for (const { log } of [marked, restarted]) expect(names(await storedRecords(log))).toEqual(live);
+        if (restarts && step === steps) marked = restarted;
+      }
+    }
+  });
   await fc.assert(property, { numRuns: runs(25) });
 });
 

@@ -1,5 +1,5 @@
 /** Revisions wait for their flush in reused memory. A value that was read must not change when its memory is reused. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { limits } from "../../../src/base/limits.js";
 import type { RevisionRecord } from "../../../src/core/mvcc/contract.js";
@@ -31,7 +31,7 @@ function same(a: RevisionRecord, b: RevisionRecord): boolean {
 }
 
 describe("pending revisions", () => {
-  it("are returned unchanged by reads, walks and blocks, whatever is flushed before and after", () => {
+  it("are returned unchanged by reads, walks and blocks, whatever is flushed before and after", async () => {
     const property = fc.property(fc.array(steps, { maxLength: 25 }), (plan) => {
       const pending = new PendingUnits(testMemory, () => expect.unreachable());
       let model: RevisionRecord[] = [];
@@ -71,6 +71,6 @@ describe("pending revisions", () => {
       // Neither the buffers of the caller nor the returned values were changed since.
       for (const [kept, as] of given) expect(Buffer.compare(kept, as)).toBe(0);
     });
-    fc.assert(property, { numRuns: runs(60) });
+    await fc.assert(property, { numRuns: runs(60) });
   });
 });

@@ -3,7 +3,7 @@
  * simple model: a sorted list and a map. If this test fails, acknowledged writes are lost or changed.
  */
 import { setImmediate as nextStep } from "node:timers/promises";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { RevisionRecord } from "../../../src/core/mvcc/contract.js";
 import { openLevelStore } from "../../../src/storage/leveldb/level/level-store.js";
@@ -206,7 +206,7 @@ const timeLimit = { interruptAfterTimeLimit: 15_000 };
 describe("any history of the revision store", () => {
   it("matches the model in memory, with any size of the cache", async () => {
     const cache = fc.constantFrom(0, 70_000, 1_000_000);
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.array(step, { minLength: 10, maxLength: 40, size: "max" }),
       cache,
       async (steps, cacheBytesMax) => {
@@ -218,7 +218,7 @@ describe("any history of the revision store", () => {
   });
 
   it("matches the model on LevelDB", async () => {
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.array(step, { minLength: 10, maxLength: 30, size: "max" }),
       async (steps) => {
         const directory = await storePath();

@@ -1,6 +1,6 @@
 import { cp, mkdir, readdir, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { DamageError, isStoreError } from "../../../src/base/etcd/errors.js";
 import { limits } from "../../../src/base/limits.js";
@@ -173,7 +173,7 @@ describe("an incomplete or altered stream", () => {
       fc.nat(120),
       fc.integer({ min: bytes.length - 60, max: bytes.length - 1 }),
     );
-    const property = fc.asyncProperty(cut, (at) =>
+    const property = fc.property(cut, (at) =>
       expectRefused(directory, inChunks(bytes.subarray(0, at), 4_096)),
     );
     await fc.assert(property, { numRuns: runs(40) });
@@ -187,7 +187,7 @@ describe("an incomplete or altered stream", () => {
       fc.nat(150),
       fc.integer({ min: bytes.length - 60, max: bytes.length - 1 }),
     );
-    const property = fc.asyncProperty(location, fc.nat(7), (at, bit) => {
+    const property = fc.property(location, fc.nat(7), (at, bit) => {
       const damaged = Buffer.from(bytes);
       damaged[at]! ^= 1 << bit;
       return expectRefused(directory, inChunks(damaged, 4_096));

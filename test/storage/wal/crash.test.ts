@@ -2,7 +2,7 @@
  * If these tests fail, a member that lost power either loses acknowledged writes, or refuses to start after an
  * ordinary crash.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { DamageError } from "../../../src/base/etcd/errors.js";
 import type { LogAppend } from "../../../src/core/ports/durable-log.js";
@@ -80,12 +80,12 @@ describe("a crash that keeps any subset of the sectors of unsynced writes", () =
   });
 
   // Known bug (durability): Acknowledged entries cut off as a torn end of the log, or a log refused that could be repaired (3.5.7).
-  it("keeps every acknowledged entry, and later ones without a gap", () => {
-    fc.assert(
+  it("keeps every acknowledged entry, and later ones without a gap", async () => {
+    await fc.assert(
       fc.property(
         fc.array(write, { minLength: 1, maxLength: 4 }),
         fc.nat({ max: 3 }),
-        fc.infiniteStream(fc.nat()),
+        fc.iterator(fc.nat(), { minLength: Infinity }),
         (writes, synced, choices) => {
           const log = new MemoryLog(64 * 1024);
           let next = 1;
@@ -195,7 +195,7 @@ describe("a sector that the disk wrote to the wrong place", () => {
   /** The positions of records that begin at the start of a sector. */
   function sectorsOfRecords({ last }: MemoryLog): number[] {
     const places: number[] = [];
-    for (let at = 0, frame = readFrame(last.bytes, at); frame.kind === "frame"; ) {
+    for (let at = 0, frame = readFrame(last.bytes, at); frame.kind === "frame";) {
       if (at % sector === 0) places.push(at);
       at = frame.end;
       frame = readFrame(last.bytes, at);

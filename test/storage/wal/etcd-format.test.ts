@@ -89,7 +89,7 @@ describe("a log that this server wrote", () => {
     log.append([{ entries: [], hardState: { term: 1, vote: 0n, commit: 1 } }], { sync: false });
     log.append([{ entries: [entry(1, 2)] }], { sync: true });
     const types = [];
-    for (let at = 0; ; ) {
+    for (let at = 0; ;) {
       const frame = readFrame(log.last.bytes, at);
       if (frame.kind !== "frame") break;
       types.push(frame.type);

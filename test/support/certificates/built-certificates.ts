@@ -1,6 +1,11 @@
 /** Builds certificates field by field, also malformed ones. It starts no process, so hundreds of them take milliseconds. */
-import { generateKeyPairSync, type KeyPairKeyObjectResult, sign, X509Certificate } from "node:crypto";
+import { generateKeyPairSync, type KeyObject, sign, X509Certificate } from "node:crypto";
 import { encodeDer as der, objectId, sequence, DerTag as Tag } from "../../../src/tls/der.js";
+
+interface KeyPair {
+  readonly publicKey: KeyObject;
+  readonly privateKey: KeyObject;
+}
 
 const hex = (text: string): Buffer => Buffer.from(text, "hex");
 const yes = der(Tag.Boolean, hex("ff"));
@@ -35,7 +40,7 @@ export const ext = {
 
 export interface Built {
   readonly name: string;
-  readonly keys: KeyPairKeyObjectResult;
+  readonly keys: KeyPair;
   readonly der: Buffer;
 }
 
@@ -44,7 +49,7 @@ export interface Plan {
   readonly name: string;
   /** Default: self-signed. */
   readonly issuer?: Pick<Built, "name" | "keys">;
-  readonly keys?: KeyPairKeyObjectResult;
+  readonly keys?: KeyPair;
   /** Without them, the certificate has version 1. */
   readonly extensions?: readonly Buffer[];
   readonly serial?: string;
@@ -56,8 +61,7 @@ export interface Plan {
   readonly alter?: (body: Buffer) => void;
 }
 
-export const newKeys = (namedCurve = "P-256"): KeyPairKeyObjectResult =>
-  generateKeyPairSync("ec", { namedCurve });
+export const newKeys = (namedCurve = "P-256"): KeyPair => generateKeyPairSync("ec", { namedCurve });
 
 function nameOf(commonName: string): Buffer {
   if (commonName === "") return sequence();

@@ -101,7 +101,7 @@ async function compileServer(source: string): Promise<void> {
     outdir: "dist",
     platform: "node",
     format: "esm",
-    target: "node20",
+    target: "node26",
     logLevel: "warning",
   });
   // What bin/etcd starts, and a thread that the server starts.

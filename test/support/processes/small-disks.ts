@@ -21,7 +21,7 @@ export async function mountRefusal(): Promise<string | undefined> {
 /** Another program takes all that is left, for `file`. Members free some of their space meanwhile, so the pieces grow again. */
 export async function fillDisk(file: string): Promise<void> {
   let written = 0;
-  for (let bytes = mib; bytes >= pieceBytesMin; ) {
+  for (let bytes = mib; bytes >= pieceBytesMin;) {
     try {
       await appendFile(file, Buffer.alloc(bytes, 1));
       written += bytes;

@@ -2,7 +2,7 @@
  * Runs before each test file. The files of one process share its modules (test/runner/all.config.ts). Here stands what makes
  * them independent, and quick.
  */
-import { afterEach, beforeEach, chai, expect, type WorkerGlobalState } from "vitest";
+import { afterEach, beforeEach, chai, expect } from "vitest";
 import { prepareModules } from "./prepare-modules.js";
 
 prepareModules();
@@ -28,17 +28,3 @@ beforeEach(() => {
  */
 const { setImmediate } = globalThis;
 afterEach(() => new Promise<void>((resolve) => void setImmediate(resolve)));
-
-/**
- * On a slow host, a single test can compute for that minute too. The report of its start has then arrived, but the time limit for the
- * answer fires before the answer is read. Vitest 3 has no option for this limit.
- */
-const worker: WorkerGlobalState = Reflect.get(globalThis, "__vitest_worker__");
-const { rpc } = worker;
-const reportPatiently = (...update: Parameters<typeof rpc.onTaskUpdate>) =>
-  rpc.onTaskUpdate(...update).catch((error: unknown) => {
-    if (!String(error).includes('Timeout calling "onTaskUpdate"')) throw error;
-  });
-worker.rpc = new Proxy(rpc, {
-  get: (_, name) => (name === "onTaskUpdate" ? reportPatiently : Reflect.get(rpc, name)),
-});

@@ -116,7 +116,7 @@ export function grantsFor(
     .filter(({ permission }) => permission.permType !== otherType[access])
     .map((grant) => ({ grant, interval: rangeOf(grant.permission) }));
   const used: AccessGrant[] = [];
-  for (let from = start; ; ) {
+  for (let from = start; ;) {
     const holding = fitting.filter(({ interval }) => interval.start <= from && isAbove(interval.end, from));
     if (holding.length === 0) return [];
     const furthest = holding.reduce((a, b) => (isAbove(b.interval.end, a.interval.end) ? b : a));

@@ -101,7 +101,7 @@ function checkRevision(
 
 async function* pagesOf(cursor: RangeCursor): AsyncGenerator<readonly StoredPair[]> {
   try {
-    for (let isDone = false; !isDone; ) {
+    for (let isDone = false; !isDone;) {
       const page: StoredPair[] = [];
       isDone = cursor.nextInto({ take: (pair) => void page.push(decodeKeyValue(pair)) });
       if (page.length > 0) yield page;

@@ -93,7 +93,7 @@ export async function measure(
   };
   const startedMs = performance.now();
   let sent = 0;
-  for (let passedMs = 0; passedMs < options.durationMs && !options.signal.aborted; ) {
+  for (let passedMs = 0; passedMs < options.durationMs && !options.signal.aborted;) {
     const due = Math.ceil((passedMs * options.perSecond) / 1_000);
     for (; sent < due && running.size < options.clients; sent++) {
       const one = write().finally(() => running.delete(one));

@@ -71,7 +71,7 @@ is 1 and the reason is printed. A machine that has a slot may ask again.`,
         ? takeFromLocksmith(session.client(), group, id)
         : takeFromGroup(session, group, id, flags.bool("any-time"));
     const interrupted = flags.bool("wait") ? host.untilInterrupted() : undefined;
-    for (let shown = ""; ; ) {
+    for (let shown = ""; ;) {
       const { refusal } = await take().catch((error: unknown) => {
         // A machine may wait for a night, in which members restart.
         if (interrupted === undefined || !isTemporary(error)) throw error;

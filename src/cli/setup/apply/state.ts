@@ -183,7 +183,4 @@ export interface Wait {
 }
 
 export type Step =
-  | Action
-  | Wait
-  | { readonly kind: "refuse"; readonly reason: string }
-  | { readonly kind: "done" };
+  Action | Wait | { readonly kind: "refuse"; readonly reason: string } | { readonly kind: "done" };

@@ -71,7 +71,7 @@ export class KeyHistory extends Extent {
   dropFirst(rows: number, arena: Arena): void {
     assert(rows <= this.count, "the dropped rows are in the history");
     let emptied = 0;
-    for (let left = rows; left > 0; ) {
+    for (let left = rows; left > 0;) {
       const chunk = this.sealed?.[emptied] ?? this;
       const had = chunk === this ? this.count : chunkRows - this.missingRows;
       const gone = Math.min(left, had);

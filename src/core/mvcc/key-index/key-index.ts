@@ -252,7 +252,7 @@ export class KeyIndex implements KeySource {
     const use = new KeyUse();
     this.tree.seek(start);
     let { leaf, slot } = this.tree;
-    for (let examined = 0; ; ) {
+    for (let examined = 0; ;) {
       const stop = leaf.page.lowerBound(end);
       examined += Math.max(stop - slot, 1);
       for (; slot < stop; slot++) if (leaf.useAt(slot, atMain, use)) visitor(leaf.page.keyAt(slot), use);
@@ -306,10 +306,7 @@ export class KeyIndex implements KeySource {
       revisions++;
       dropped(main, sub);
     };
-    for (
-      let examined = 0;
-      next !== undefined && examined + revisions / examinedKeyRevisions < examinedMax;
-    ) {
+    for (let examined = 0; next !== undefined && examined + revisions / examinedKeyRevisions < examinedMax;) {
       const leaf: KeyLeaf = next;
       if (!leaf.trimHistories(compacted, revisionsMax - revisions, counted, tree.arena)) break;
       next = leaf.next;

@@ -214,10 +214,10 @@ export class KeyLeaf extends KeyNode {
     this.histories ??= new Map();
     this.histories.set(this.page.idAt(slot), history);
     let rows = 1;
-    for (this.newest(slot); this.readOlder(slot); ) rows++;
+    for (this.newest(slot); this.readOlder(slot);) rows++;
     history.extend(rows, arena);
     let row = history.count - 1;
-    for (history.set(row, this.newest(slot)); this.readOlder(slot); ) history.set(--row, reader);
+    for (history.set(row, this.newest(slot)); this.readOlder(slot);) history.set(--row, reader);
   }
 
   /** Returns how many bytes of the key's recent revisions stay. */

@@ -71,7 +71,7 @@ export class KeyTree {
       node = node.children[child]!;
     }
     this.leaf = node as KeyLeaf;
-    for (this.slot = 0; !this.leaf.isLive(this.slot) || rest-- > 0; ) this.slot++;
+    for (this.slot = 0; !this.leaf.isLive(this.slot) || rest-- > 0;) this.slot++;
   }
 
   /** Compares two keys by their positions in the tree. */

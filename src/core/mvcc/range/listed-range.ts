@@ -131,7 +131,7 @@ function* list(
   const sort = new StepSort({ compare, itemsMax });
   const needsValues = request.sortTarget === SortTarget.Value;
   let keys = 0;
-  for (let from: string | undefined = interval.start; from !== undefined; ) {
+  for (let from: string | undefined = interval.start; from !== undefined;) {
     const run: Item[] = [];
     const rest: KeyInterval = { ...interval, start: from };
     const position = { atMain, subEnd, keysMax: Math.min(limits.sliceKeysMax, keysMax - keys) };

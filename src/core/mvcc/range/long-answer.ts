@@ -55,7 +55,7 @@ export class LongAnswer extends LongMessage {
 
   next(): readonly Uint8Array[] {
     const taken: Uint8Array[] = [];
-    for (let bytes = 0; bytes < limits.answerStepBytes && this.position < this.parts.length; ) {
+    for (let bytes = 0; bytes < limits.answerStepBytes && this.position < this.parts.length;) {
       const part = this.parts[this.position]!;
       if (part instanceof UnreadPairs) {
         taken.push(...this.read(part, limits.answerStepBytes - bytes));

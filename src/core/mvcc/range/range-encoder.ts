@@ -55,7 +55,7 @@ export class RangeEncoder implements PairSink {
     this.reserve(pairHeadBytesMax);
     this.pairHead(length);
     this.bytes += length;
-    for (let done = 0; done < length; ) {
+    for (let done = 0; done < length;) {
       this.reserve(1);
       const count = Math.min(length - done, this.buffer.length - this.used);
       this.buffer.set(count === length ? pair : pair.subarray(done, done + count), this.used);

@@ -43,7 +43,7 @@ const readCreate = messageReader<WatchCreate>({
       [5 * 8]: (reader, options) => options | filterOption(reader.int64()),
       [5 * 8 + wireBytes]: (reader, before) => {
         let options = before;
-        for (const packed = reader.message(); packed.more; ) options |= filterOption(packed.int64());
+        for (const packed = reader.message(); packed.more;) options |= filterOption(packed.int64());
         return options;
       },
       [6 * 8]: option(WatchOption.PrevKv),

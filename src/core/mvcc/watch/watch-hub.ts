@@ -238,7 +238,7 @@ export class WatchHub implements StreamHub {
       return;
     }
     this.sendsLeft = limits.watchSendsPerStep;
-    for (let from = this.delivered + 1; from <= source.store.revision && this.live.size > 0; ) {
+    for (let from = this.delivered + 1; from <= source.store.revision && this.live.size > 0;) {
       const { batches, to } = readSlice(source, this.live, from);
       for (const [group, batch] of batches) this.send(group, batch);
       from = to + 1;

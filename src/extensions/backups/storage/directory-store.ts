@@ -17,7 +17,7 @@ export function directoryStore(directory: string, disk: BackupDisk): ObjectStore
       const file = await disk.open(join(directory, name));
       try {
         const { size } = await file.stat();
-        for (let at = 0; at < size; ) {
+        for (let at = 0; at < size;) {
           const chunk = allocateBytes(Math.min(limits.snapshotChunkBytes, size - at));
           const { bytesRead } = await file.read(chunk, 0, chunk.length, at);
           if (bytesRead === 0) return;

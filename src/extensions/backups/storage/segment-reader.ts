@@ -187,7 +187,7 @@ function decoded<Content>(
 /** Errors: TruncatedSegment, and those of the system. */
 export async function readAt(file: ReadableFile, position: number, length: number): Promise<Uint8Array> {
   const bytes = allocateBytes(length);
-  for (let read = 0; read < length; ) {
+  for (let read = 0; read < length;) {
     const { bytesRead } = await file.read(bytes, read, length - read, position + read);
     if (bytesRead === 0) throw new TruncatedSegment(`a file ends before byte ${position + length}`);
     read += bytesRead;

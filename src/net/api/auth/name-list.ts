@@ -38,7 +38,7 @@ function* partsOf(head: Uint8Array, names: readonly string[]): Generator<Uint8Ar
   let writer = new ProtoWriter(256);
   for (const name of names) {
     writer.varint(namesField * 8 + wireBytes).varint(Buffer.byteLength(name));
-    for (let from = 0; from < name.length; ) {
+    for (let from = 0; from < name.length;) {
       const end = pieceEnd(name, from);
       writer.raw(utf8Bytes(name.slice(from, end)));
       from = end;

@@ -18,7 +18,7 @@ export function reviewedRights(gate: Pick<Gate, "authEpoch" | "onAuthChange">): 
   function* reviewAll(): Steps<void> {
     isRunning = true;
     let looked = 0;
-    for (let epoch: number | undefined; epoch !== gate.authEpoch; ) {
+    for (let epoch: number | undefined; epoch !== gate.authEpoch;) {
       epoch = gate.authEpoch;
       for (const right of open) {
         const { isInDoubt } = right;

@@ -31,8 +31,7 @@ export interface HttpOptions extends AccessOptions {
 
 /** A page waits for its share of a turn (loop/README.md), unless it says that it is a probe. `prepare` runs before it waits. */
 type Page =
-  | Endpoint
-  | { readonly serve: Endpoint; readonly prepare?: () => Promise<void>; readonly isProbe?: true };
+  Endpoint | { readonly serve: Endpoint; readonly prepare?: () => Promise<void>; readonly isProbe?: true };
 
 /** The handler of the client port: /version, /health, /livez, /readyz, /metrics, /debug/vars, and /v3/ through the gateway. */
 export function createHttpHandler(

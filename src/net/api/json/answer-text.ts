@@ -137,7 +137,7 @@ export class AnswerText implements LongText {
   private delimited(level: Level, field: Field, length: number): void {
     if (field.isNumber) {
       // The numbers of a list follow each other without tags.
-      for (const end = this.reader.at + length; this.reader.at < end; ) this.number(level, field);
+      for (const end = this.reader.at + length; this.reader.at < end;) this.number(level, field);
       return;
     }
     if (length === 0 && field.message === undefined && !field.isList) return;

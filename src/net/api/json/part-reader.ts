@@ -58,7 +58,7 @@ export class PartReader {
     if (first.length === count) return first;
     const found = allocatePooledBytes(count);
     found.set(first);
-    for (let done = first.length; done < count; ) {
+    for (let done = first.length; done < count;) {
       const next = this.inPart(count - done);
       found.set(next, done);
       done += next.length;

@@ -129,7 +129,7 @@ async function keptParts(
   encoder: RangeEncoder,
   { call, list }: ReadContext,
 ): Promise<EncodedResponse | undefined> {
-  for (let done = false; !done; ) {
+  for (let done = false; !done;) {
     // By its first pairs, because what is read in vain is garbage, for which V8 marks the whole heap.
     if (encoder.bytes > cursor.readPart * limits.answerKeptBytesMax || call.account.isCongested) {
       encoder.takeParts();
@@ -148,7 +148,7 @@ async function unreadParts(
   { header, call, list, sliceBytes }: ReadContext & BegunRange,
 ): Promise<readonly AnswerPart[]> {
   const meter = new PairMeter();
-  for (let done = false; !done; ) {
+  for (let done = false; !done;) {
     await nextTurnOf(call, cursor.waitsFor, cursor.listBytes + sliceBytes);
     done = cursor.nextInto(meter, limits.sliceKeysMax, Number.POSITIVE_INFINITY);
     list.set(cursor.listBytes);
@@ -215,7 +215,7 @@ async function answerLater(
     reading.release();
   };
   try {
-    for (let done = false; !done; ) {
+    for (let done = false; !done;) {
       await nextTurnOf(call, reading.waitsFor, reading.listBytes);
       done = reading.measure();
       list.set(reading.listBytes);

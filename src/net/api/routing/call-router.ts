@@ -83,7 +83,7 @@ export class CallRouter {
 
   private async tryRoutes<Result>(handlers: Handlers<Result>): Promise<Result> {
     this.startedMs = performance.now();
-    for (let lateRefusals = 0; ; ) {
+    for (let lateRefusals = 0; ;) {
       if (this.routed.call.cancelled) throw cancelledStatus();
       let plan = this.plan();
       if (plan?.route === "redirect") {

@@ -152,7 +152,7 @@ export class Reclaimer {
   /** Only deletes keys of LevelDB, and then the files without a block. So it does not ask for free space. */
   private async dropDeadBlocks(): Promise<void> {
     const { content, writerLock } = this.store;
-    for (let from: RevisionId | undefined = firstRevision; from !== undefined; )
+    for (let from: RevisionId | undefined = firstRevision; from !== undefined;)
       from = (await this.writeStep(from, (_position, keptBytes) => keptBytes === 0)).next;
     await writerLock.run(() => content.files.removeEmpty());
   }
@@ -219,7 +219,7 @@ export class Reclaimer {
 
   /** Removes all dead records from the blocks and their files. Returns false if a rewrite did not fit. */
   private async eraseDead(): Promise<boolean> {
-    for (let failed = Number.POSITIVE_INFINITY; ; ) {
+    for (let failed = Number.POSITIVE_INFINITY; ;) {
       const failedBefore = failed;
       failed = await this.rewriteAllSparse();
       // All dead puts are gone, so another pass takes the tombstones that they have pinned.
@@ -249,7 +249,7 @@ export class Reclaimer {
   private async *rewrite({ file, isChosen, copyBytes }: Rewrite): Batches<boolean> {
     const { content, writerLock } = this.store;
     let leftBytes = copyBytes;
-    for (let from: RevisionId | undefined = firstRevision; from !== undefined; ) {
+    for (let from: RevisionId | undefined = firstRevision; from !== undefined;) {
       if (leftBytes > 0 && !(await this.fitsNow(leftBytes))) return false;
       if (file !== undefined && from === firstRevision)
         await writerLock.run(async () => content.files.seal(file));

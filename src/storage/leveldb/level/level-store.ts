@@ -93,7 +93,7 @@ export async function withLevelStore<Result>(
 
 /** Turns LevelDB's log into a table, and waits for the merges that follow: a compaction of no keys queues after the one that runs. */
 async function finishMerges(level: Database): Promise<void> {
-  for (let before: string | undefined; before !== level.getProperty("leveldb.sstables"); ) {
+  for (let before: string | undefined; before !== level.getProperty("leveldb.sstables");) {
     before = level.getProperty("leveldb.sstables");
     await level.compactRange(lowestKey, lowestKey);
   }
@@ -266,7 +266,7 @@ class LevelStore implements OrderedStore {
   private async writeWithReserve(operations: readonly StoreOperation[]): Promise<void> {
     const { headroom, level } = this;
     const bytes = operations.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0);
-    for (let failure: string | undefined; ; ) {
+    for (let failure: string | undefined; ;) {
       if (failure !== undefined || (headroom.isTight && this.isMemtableFull))
         await headroom.lend("merge", () => finishMerges(level));
       try {

@@ -142,7 +142,7 @@ export class RevisionColumns {
     const { rows, buffers } = this;
     let buffer = bufferAt(buffers, from);
     let written = offset;
-    for (let at = from; at < to; ) {
+    for (let at = from; at < to;) {
       const start = rows.start(at);
       const bufferEnd = Math.min(buffers[buffer + 1]?.first ?? this.length, to);
       const { memory } = buffers[buffer]!;

@@ -1,6 +1,6 @@
 /** Compares the codecs of the Watch service with the generated ones. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { concatBytes } from "../../../../src/base/bytes.js";
 import { newMessage } from "../../../../src/base/protobuf/new-message.js";
@@ -18,7 +18,7 @@ const bytes = fc.uint8Array({ maxLength: 4 });
 const int64 = fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n });
 const watchId = fc.oneof(fc.constantFrom(0n, 1n, -1n, 2n ** 53n, 2n ** 63n - 1n, -(2n ** 63n)), int64);
 
-test("decodes create requests from the generated encoder", () => {
+test("decodes create requests from the generated encoder", async () => {
   const create = fc.record({
     key: bytes,
     rangeEnd: bytes,
@@ -29,7 +29,7 @@ test("decodes create requests from the generated encoder", () => {
     watchId,
     fragment: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(create, (parts) => {
       const value = newMessage(WatchCreateRequest, parts);
       const encoded = WatchRequest.encode({ requestUnion: { $case: "createRequest", value } }).finish();
@@ -56,8 +56,8 @@ test("decodes create requests from the generated encoder", () => {
   );
 });
 
-test("distinguishes cancel, progress and empty requests", () => {
-  fc.assert(
+test("distinguishes cancel, progress and empty requests", async () => {
+  await fc.assert(
     fc.property(watchId, (id) => {
       const cancel = { requestUnion: { $case: "cancelRequest" as const, value: { watchId: id } } };
       const decoded = decodeWatchRequest(WatchRequest.encode(cancel).finish());
@@ -79,7 +79,7 @@ test("refuses malformed bytes", () => {
   expect(() => decodeWatchRequest(Uint8Array.of(0x0a, 9, 1))).toThrow("unexpected EOF");
 });
 
-test("the generated decoder reads answers without events", () => {
+test("the generated decoder reads answers without events", async () => {
   const answer = fc.record({
     watchId,
     created: fc.boolean(),
@@ -87,7 +87,7 @@ test("the generated decoder reads answers without events", () => {
     compactRevision: fc.integer({ min: 0 }),
     cancelReason: fc.string(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(answer, (parts) => {
       const header = { clusterId: 0xffff_ffff_ffff_fff1n, memberId: 7n, revision: 9, raftTerm: 3 };
       const decoded = WatchResponse.decode(concatBytes(encodeWatchAnswer(header, parts)));
@@ -102,7 +102,7 @@ test("the generated decoder reads answers without events", () => {
   );
 });
 
-test("answers with events have the right id, header and events, in any order of watches, batches and revisions", () => {
+test("answers with events have the right id, header and events, in any order of watches, batches and revisions", async () => {
   const pair = (valueBytes: number) => {
     const value = new Uint8Array(valueBytes).fill(valueBytes);
     return KeyValue.encode(newMessage(KeyValue, { key: Uint8Array.of(1), value })).finish();
@@ -117,7 +117,7 @@ test("answers with events have the right id, header and events, in any order of 
     revision: fc.integer({ min: 1, max: 2 }),
     fragment: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(answer, { maxLength: 40 }), (all) => {
       for (const { id, batch, revision, fragment } of all) {
         const events = batches[batch]!;

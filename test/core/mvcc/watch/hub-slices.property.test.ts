@@ -3,7 +3,7 @@
  * is done.
  */
 import "../../../support/vitest/own-modules.js";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { test, vi } from "vitest";
 import { runs } from "../../../support/vitest/runs.js";
 import { watchesStayCorrect } from "./random-runs.js";
@@ -14,6 +14,6 @@ vi.mock("../../../../src/base/limits.js", async (original) => {
   return { ...real, limits: { ...real.limits, ...small } };
 });
 
-test("watches get every event once and in order if slices have three revisions and steps send two answers", () => {
-  fc.assert(watchesStayCorrect, { numRuns: runs(600) });
+test("watches get every event once and in order if slices have three revisions and steps send two answers", async () => {
+  await fc.assert(watchesStayCorrect, { numRuns: runs(600) });
 });

@@ -1,5 +1,5 @@
 /** If the tree misses a range, its watch never gets the events of a key. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { IntervalTree } from "../../../../src/core/mvcc/watch/interval-tree.js";
 import { runs } from "../../../support/vitest/runs.js";
@@ -7,8 +7,8 @@ import { runs } from "../../../support/vitest/runs.js";
 const text = fc.string({ unit: fc.constantFrom("a", "b", "c", "\xff"), minLength: 1, maxLength: 3 });
 const interval = fc.tuple(text, fc.option(text, { nil: undefined }));
 
-test("finds the same intervals as a list, after any additions and removals", () => {
-  fc.assert(
+test("finds the same intervals as a list, after any additions and removals", async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(fc.boolean(), interval), { maxLength: 80, size: "max" }),
       fc.array(text),

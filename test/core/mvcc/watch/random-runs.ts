@@ -1,5 +1,5 @@
 /** Random sequences of writes, compactions, snapshots and clients that stop reading, with the checks that must hold. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect } from "vitest";
 import { checkWatches, type RecordedWatch } from "../../../../cluster-test/checkers/watch-checker.js";
 import { finish } from "../../../../src/base/async/steps.js";

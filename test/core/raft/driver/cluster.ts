@@ -238,7 +238,7 @@ export class Cluster {
 
   /** Processes all work and all messages of the members `ids` until nothing is left to do. */
   stabilize(ids: readonly number[]): void {
-    for (let busy = true; busy; ) {
+    for (let busy = true; busy;) {
       busy = false;
       const each = (isBusy: (id: number) => boolean, header: string, work: (id: number) => void): void => {
         for (const id of ids) {

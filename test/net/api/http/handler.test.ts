@@ -128,7 +128,7 @@ test("in a turn without time, pages wait and probes do not", async () => {
   const atOnce: string[] = [];
   await serve((incoming, response) => {
     processLoop.begin({}, () => {
-      for (const untilMs = performance.now() + loopFigures.stepMs + 1; performance.now() < untilMs; );
+      for (const untilMs = performance.now() + loopFigures.stepMs + 1; performance.now() < untilMs;);
     });
     const before = served.length;
     handler(incoming, response);

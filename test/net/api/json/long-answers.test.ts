@@ -158,7 +158,7 @@ describe("an answer of many megabytes", () => {
     const response = await openPost(`${url}/kv/range`, "{}");
     const untilStopped = async (): Promise<number> => {
       // Each request takes several turns of the event loop.
-      for (let before = -1; before !== bytesRead; ) {
+      for (let before = -1; before !== bytesRead;) {
         before = bytesRead;
         for (let count = 0; count < 10; count++) await postJson(`${url}/kv/put`, {});
       }

@@ -39,7 +39,7 @@ export async function bundleProduct(bugs: EditsByBug): Promise<string> {
     write: false,
     platform: "node",
     format: "cjs",
-    target: "node20",
+    target: "node26",
     // A dynamic import of a module of Node.js would bypass `require`.
     supported: { "dynamic-import": false },
     external: ["level"],

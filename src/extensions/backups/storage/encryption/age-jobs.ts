@@ -71,7 +71,7 @@ async function* decrypt(input: Chunks, identities: readonly string[]): Chunks {
 /** The header ends with the only line that begins with "--- ". The library checks all of it. */
 async function splitFile(input: Chunks) {
   const chunks = input[Symbol.asyncIterator]();
-  for (let start = Buffer.alloc(0); start.length <= headerBytesMax; ) {
+  for (let start = Buffer.alloc(0); start.length <= headerBytesMax;) {
     const next = await chunks.next();
     if (next.done === true) break;
     start = Buffer.concat([start, next.value]);

@@ -57,7 +57,7 @@ async function* numbered(
   let filled = 0;
   let number = 0;
   for await (const part of input) {
-    for (let at = 0; at < part.length; ) {
+    for (let at = 0; at < part.length;) {
       // A full chunk waits for the next byte, because it may be the last.
       if (filled === sizeBytes) {
         yield { bytes, nonce: chunkNonce(number++, { isLast: false }) };

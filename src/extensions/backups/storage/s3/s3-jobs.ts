@@ -63,7 +63,7 @@ async function* download(object: ObjectId, abortSignal: AbortSignal): AsyncGener
 }
 
 async function* list(first: ListObjectsV2Request, abortSignal: AbortSignal): AsyncGenerator<string[]> {
-  for (let input = first; ; ) {
+  for (let input = first; ;) {
     const page = await request((client) => client.send(new ListObjectsV2Command(input), { abortSignal }));
     yield (page.Contents ?? []).map(({ Key }) => Key!);
     if (page.IsTruncated === false) return;
@@ -77,7 +77,7 @@ async function* listUploads(
   first: ListMultipartUploadsRequest,
   abortSignal: AbortSignal,
 ): AsyncGenerator<Upload> {
-  for (let input = first; ; ) {
+  for (let input = first; ;) {
     const page = await request((client) =>
       client.send(new ListMultipartUploadsCommand(input), { abortSignal }),
     );

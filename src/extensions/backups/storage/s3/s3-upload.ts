@@ -99,7 +99,7 @@ async function* partsOf(
   let other: typeof filling | undefined;
   let used = 0;
   for await (const chunk of content) {
-    for (let from = 0; from < chunk.length; ) {
+    for (let from = 0; from < chunk.length;) {
       const count = Math.min(chunk.length - from, partBytes - used);
       filling.set(chunk.subarray(from, from + count), used);
       from += count;

@@ -17,7 +17,9 @@ export interface SentError {
   readonly name: string;
   readonly message: string;
   /** Set for an error of the system. */
-  readonly system?: Pick<NodeJS.ErrnoException, "code" | "errno" | "syscall" | "path">;
+  readonly system?: {
+    readonly [Field in "code" | "errno" | "syscall" | "path"]: NodeJS.ErrnoException[Field];
+  };
 }
 
 type Frame<Item> =
