@@ -1,3 +1,4 @@
+/** What operators change in the dashboard. If these fail, somebody destroys data without a question, or cannot repair a cluster. */
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, test } from "vitest";

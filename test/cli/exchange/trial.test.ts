@@ -1,3 +1,7 @@
+/**
+ * A seeded trial of the restore of a prefix: random keys and bytes, an export from each source, damage to the keys and to the file, an
+ * import, and a comparison with a model. If it fails, some key does not come back as it was, or a damaged file changes the cluster.
+ */
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { type Random, seededRandom } from "../../../src/base/prng.js";

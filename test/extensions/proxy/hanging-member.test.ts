@@ -1,3 +1,4 @@
+/** A member that accepts connections and says nothing does not hold the clients of the proxy for long. */
 import { createServer } from "node:net";
 import { expect, test } from "vitest";
 import { startQuorate } from "../../cli/one-quorate.js";

@@ -1,3 +1,4 @@
+/** If these fail, a collector that is away fills the log, or delays the stop of each member. */
 import { createServer, type Socket } from "node:net";
 import { expect, test } from "vitest";
 import { Counter } from "../../../src/base/etcd/metrics.js";

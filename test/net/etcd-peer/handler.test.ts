@@ -1,3 +1,7 @@
+/**
+ * What etcd members hear on the peer port. They decide by the status: after 410 to a stream, or 403 to a message, the whole process of
+ * the caller ends.
+ */
 import { createServer, type Server } from "node:http";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { storeError } from "../../../src/base/etcd/errors.js";

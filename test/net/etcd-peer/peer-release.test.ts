@@ -1,3 +1,4 @@
+/** If this fails, an operator who skips a release in a rolling upgrade is not told, or one who does not is alarmed. */
 import { createServer, request } from "node:http";
 import { expect, test, vi } from "vitest";
 import { silentLogger } from "../../../src/base/logger.js";

@@ -1,3 +1,4 @@
+/** If this fails, each pod can pose as a member, or an upgrade of the chart opens or closes a port for somebody. */
 import { writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { dirname, join } from "node:path";

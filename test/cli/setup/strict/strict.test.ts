@@ -1,3 +1,4 @@
+/** Other TLS stacks verify the certificates of `quorate setup`. If this fails, clients in that language cannot connect. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createServer } from "node:tls";

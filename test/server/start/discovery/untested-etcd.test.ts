@@ -1,3 +1,4 @@
+/** A new release of etcd can write entries that this one does not know. Its members would then hold other data than ours. */
 import { createServer, type Server } from "node:http";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { silentLogger } from "../../../../src/base/logger.js";
