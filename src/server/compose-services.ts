@@ -46,7 +46,7 @@ import type { PeerDialers } from "./network/peer-connector.js";
 import { passwordHasher } from "./password-hasher.js";
 import { rangeDurations } from "./show-metrics.js";
 
-export interface Port {
+interface Port {
   readonly urls: readonly ServerUrl[];
   readonly options: ListenOptions;
 }

@@ -22,7 +22,7 @@ export interface CertificateFields {
   readonly extensions: Extensions;
 }
 
-export interface Extensions {
+interface Extensions {
   /** The CA flag of `basicConstraints`; undefined without that extension. */
   isCa?: boolean;
   pathLengthMax?: number;

@@ -32,7 +32,7 @@ interface PemBlock {
   readonly isEncrypted: boolean;
 }
 
-export interface KeyPair {
+interface KeyPair {
   /** The certificate, and the issuers that are in the same file. */
   readonly chain: readonly X509Certificate[];
   readonly key: KeyObject;

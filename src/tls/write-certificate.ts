@@ -29,7 +29,7 @@ const usageBits = {
   cRLSign: 0x02,
 } as const;
 
-export type Purpose = "serverAuth" | "clientAuth";
+type Purpose = "serverAuth" | "clientAuth";
 
 export interface Name {
   readonly attribute: "commonName" | "organization";

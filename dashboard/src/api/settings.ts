@@ -1,6 +1,6 @@
 /** What the member says about this page and its connection (src/extensions/dashboard/pages.ts). */
 
-export interface Settings {
+interface Settings {
   readonly readOnly: boolean;
   /** The browser has shown a client certificate. */
   readonly hasCertificate: boolean;

@@ -13,7 +13,7 @@ export interface Pair {
   readonly lease: string;
 }
 
-export interface Range {
+interface Range {
   readonly pairs: readonly Pair[];
   readonly more: boolean;
   readonly count: number;
@@ -40,7 +40,7 @@ export function pairOf(json: JsonPair): Pair {
   };
 }
 
-export interface RangeOptions extends CallOptions {
+interface RangeOptions extends CallOptions {
   readonly end?: Uint8Array;
   readonly limit?: number;
   readonly revision?: string;

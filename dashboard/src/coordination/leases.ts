@@ -12,7 +12,7 @@ export interface LeaseView {
   readonly keys: readonly Uint8Array[];
 }
 
-export interface Leases {
+interface Leases {
   /** The leases, sorted by their remaining time. */
   readonly leases: readonly LeaseView[];
   /** The number of all leases, of which some may not be in `leases`. */

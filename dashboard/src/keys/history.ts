@@ -2,7 +2,7 @@
 import { GatewayError } from "../api/gateway.js";
 import { get, type Pair } from "../api/store.js";
 
-export interface History {
+interface History {
   readonly values: readonly Pair[];
   /** True if older values are gone because the store was compacted. */
   readonly isCut: boolean;

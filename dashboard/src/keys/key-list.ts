@@ -25,7 +25,7 @@ export interface KeyList {
   readonly total: KeyEntry;
 }
 
-export interface KeyListOptions {
+interface KeyListOptions {
   readonly prefix: Uint8Array;
   readonly order?: KeyOrder;
   readonly limit?: number;

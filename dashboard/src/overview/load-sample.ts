@@ -1,7 +1,7 @@
 /** A member's load in one interval of ten seconds. */
 
 /** The rate and latency of one kind of request since the previous sample. */
-export interface RequestStats {
+interface RequestStats {
   readonly perSecond: number;
   /** The median latency; undefined if there were no requests. */
   readonly p50Ms?: number;

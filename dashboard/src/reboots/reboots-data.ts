@@ -24,7 +24,7 @@ export interface GroupView {
   readonly machines: readonly MachineStatus[];
 }
 
-export interface Reboots {
+interface Reboots {
   readonly groups: readonly GroupView[];
   /** Groups that cannot be read. */
   readonly problems: readonly string[];

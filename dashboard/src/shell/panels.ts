@@ -29,7 +29,7 @@ export interface Panel {
   readonly Content: ComponentType<PanelProps>;
 }
 
-export interface Group {
+interface Group {
   readonly title: string;
   readonly panels: readonly Panel[];
 }

@@ -83,7 +83,7 @@ export function permissionJson({ access, key, end }: Permission) {
 }
 
 /** A user, or a prefix in base64. */
-export type LimitSubject = { readonly user: string } | { readonly prefix: string };
+type LimitSubject = { readonly user: string } | { readonly prefix: string };
 
 export interface Limit {
   readonly subject: LimitSubject;

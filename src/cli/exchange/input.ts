@@ -24,7 +24,7 @@ export interface Selection {
   readonly reading: Reading | undefined;
 }
 
-export interface Input {
+interface Input {
   readonly pairs: SortedPairs;
   /** Number of the file's keys that are not below the prefix. */
   readonly outside: number;

@@ -14,7 +14,7 @@ export interface Change extends WantedPair {
   readonly line: number;
 }
 
-export interface PlanOptions {
+interface PlanOptions {
   /** Keys below it that the input lacks are deleted. Undefined: none is. */
   readonly deletesBelow: string | undefined;
   readonly includesLeased: boolean;

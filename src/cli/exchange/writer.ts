@@ -17,7 +17,7 @@ import { sumOfRequestBytes, type Target } from "./target.js";
 const singleBytesMax = 10 * 1024 * 1024;
 const singleChangesMax = 10_000;
 
-export interface WriterOptions {
+interface WriterOptions {
   /** No further transaction is begun once it is aborted. */
   readonly signal: AbortSignal | undefined;
   readonly onConflict: (change: Change) => void;

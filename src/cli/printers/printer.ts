@@ -12,7 +12,7 @@ export interface Printer {
   print(item: Printable): void;
 }
 
-export type Write = (text: string | Uint8Array) => void;
+type Write = (text: string | Uint8Array) => void;
 
 async function loadRender(format: OutputFormat): Promise<Render> {
   switch (format) {

@@ -139,7 +139,7 @@ function memberLine(id: bigint, what: string, header: ResponseHeader | undefined
   return line(`Member ${paddedId(id)} ${what} cluster ${paddedId(header?.clusterId)}`);
 }
 
-export function leaseId(id: bigint): string {
+function leaseId(id: bigint): string {
   return hexId(id, 16);
 }
 

@@ -28,7 +28,7 @@ export function keysOf(prefixes: readonly string[]): readonly KeySelector[] {
   });
 }
 
-export interface App {
+interface App {
   readonly name: string;
   readonly user: string;
   readonly keys: readonly KeySelector[];

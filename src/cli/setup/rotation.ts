@@ -20,7 +20,7 @@ const rotated = [
 
 export const rotationsFolder = "rotations";
 
-export function oldPath({ number }: Rotation, name: string): string {
+function oldPath({ number }: Rotation, name: string): string {
   return `${rotationsFolder}/${number}/${name}`;
 }
 

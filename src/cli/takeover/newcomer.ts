@@ -11,7 +11,7 @@ import { certifiedName, parseServerUrl, socketAddress, usesTls } from "../../ser
 import type { Session } from "../session.js";
 import type { JoiningMember } from "./next-step.js";
 
-export interface JoinProgress {
+interface JoinProgress {
   /** The bytes that the member has received or stores; undefined for etcd, which does not report them. */
   readonly bytes: number | undefined;
 }

@@ -18,7 +18,7 @@ export interface SurveyedMember
   readonly problem: string | undefined;
 }
 
-export interface MemberStatus {
+interface MemberStatus {
   readonly program: "etcd" | "quorate";
   /** "3.7.1" */
   readonly version: string;

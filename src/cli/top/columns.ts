@@ -40,7 +40,7 @@ export function requestsOf({ reads, writes }: LoadInterval): readonly number[] {
   return addCounts(reads, writes);
 }
 
-export function releaseOf({ load, status }: TopMember): string {
+function releaseOf({ load, status }: TopMember): string {
   // A member of etcd says only the version of the API.
   return load === undefined ? (status?.version ?? "") : releaseText(load.release, load.commit);
 }

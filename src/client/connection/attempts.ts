@@ -9,7 +9,7 @@ import { pause } from "../../base/timers.js";
 import { clientLimits } from "../limits.js";
 import type { EndpointChannel } from "./endpoint-channel.js";
 
-export interface AttemptsOptions {
+interface AttemptsOptions {
   /** Number of endpoints that the call may go to. */
   readonly endpoints: number;
   /** The deadline, on the clock of `performance.now()`. */

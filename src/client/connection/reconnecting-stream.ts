@@ -14,7 +14,7 @@ import {
 import { clientLimits } from "../limits.js";
 import type { ClientMethod, Connection, DuplexStream } from "./connection.js";
 
-export interface ReconnectingStreamUser<Request, Response> {
+interface ReconnectingStreamUser<Request, Response> {
   /** A new stream is open. Requests sent on earlier streams are no longer valid. */
   onOpen(send: (request: Request) => void): void;
   /** `stream`: its number. An earlier one than the current was left by `giveUp`, and no later one has answered. */

@@ -16,7 +16,7 @@ import { pause, setInterval, type Timer } from "../../base/timers.js";
 import { clientLimits } from "../limits.js";
 import type { EndpointChannel } from "./endpoint-channel.js";
 
-export interface SilenceMonitorDeps {
+interface SilenceMonitorDeps {
   /** All endpoints, beginning with the current one. */
   readonly channels: () => readonly EndpointChannel[];
   /** True if new calls go there, or a stream is open there. */

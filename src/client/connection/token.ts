@@ -3,7 +3,7 @@ import { AuthError, GrpcCode } from "../errors.js";
 import type { AuthOptions } from "../options.js";
 
 /** Requests a token from the cluster. The result is undefined if authentication is not enabled there. */
-export type Authenticate = (user: string, password: string) => Promise<string | undefined>;
+type Authenticate = (user: string, password: string) => Promise<string | undefined>;
 
 /** Errors: `AuthError` if the token cannot be sent in a header. The message does not contain the token. */
 function checkToken(token: string): void {

@@ -7,7 +7,7 @@ import { GrpcCode, QuorateClientError } from "../errors.js";
 import { clientLimits } from "../limits.js";
 import type { CallOptions } from "../options.js";
 
-export interface WaitingMember {
+interface WaitingMember {
   readonly endpoint: string;
   readonly isServing: () => Promise<boolean>;
 }

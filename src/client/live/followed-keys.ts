@@ -33,7 +33,7 @@ import {
 import { Progress } from "./progress.js";
 import { TimelineGuard } from "./timeline-guard.js";
 
-export interface LiveRange extends KeyRange {
+interface LiveRange extends KeyRange {
   /** The start of each key that the names in the copy leave out. */
   readonly prefix: Uint8Array;
 }

@@ -9,7 +9,7 @@ import type { CallOptions } from "../options.js";
 import type { LiveSource, SourceHeader, SourceWatch } from "./live-source.js";
 
 /** What the copy has at the moment. */
-export interface CopyState {
+interface CopyState {
   readonly revision: () => bigint;
   /** Number of keys. */
   readonly size: () => number;

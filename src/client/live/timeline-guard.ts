@@ -22,14 +22,14 @@ import { KnownTimeline } from "./known-timeline.js";
 import type { LiveSource, SourceAnswer, SourceHeader, SourceRead, SourceTimeline } from "./live-source.js";
 
 /** What a follower has of its range. */
-export interface FollowedState {
+interface FollowedState {
   readonly store: () => KeyStore;
   /** All changes up to this revision are in the store. */
   readonly revision: () => bigint;
 }
 
 /** "open": nothing differs so far, and `compareRest` decides. */
-export type Continuity = "same" | "other" | "open";
+type Continuity = "same" | "other" | "open";
 
 export class TimelineGuard {
   private readonly timeline: KnownTimeline;

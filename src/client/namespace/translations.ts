@@ -22,7 +22,7 @@ import type { KeyValue } from "../../gen/kv.js";
 import type { KeyListRequest, KeyListResponse } from "../../gen/quorate.js";
 import type { KeyRange } from "../bytes.js";
 
-export interface Translation<Request, Response> {
+interface Translation<Request, Response> {
   /** Returns a copy with the keys of the store. The caller may use its own request again, also in another namespace. */
   request?(prefix: KeyPrefix, request: Request): Request;
   /** Removes the prefix from the keys of a response that was just decoded. */

@@ -26,7 +26,7 @@ export interface State {
   readonly kvs: readonly KeyValue[];
 }
 
-export interface FollowOptions extends ConnectionListener {
+interface FollowOptions extends ConnectionListener {
   readonly prefix?: boolean;
   /** A state that the caller has read itself. It saves the first read, and is not yielded. */
   readonly from?: State | undefined;

@@ -32,7 +32,7 @@ const backupCheckMethod = clientMethod(BackupsDefinition, "backupCheck", "read")
 const backupCheckMs = 15_000;
 
 /** Where a snapshot continues. */
-export interface SnapshotResumePoint {
+interface SnapshotResumePoint {
   /** Chosen by the client, for each file another one. */
   readonly name?: string;
   readonly receivedBytes?: number;

@@ -31,7 +31,7 @@ const methods = {
 };
 
 /** The other fields of KeyListRequest in `proto/quorate.proto`. */
-export type KeyListOptions = CallOptions & Partial<Omit<KeyListRequest, "prefix">>;
+type KeyListOptions = CallOptions & Partial<Omit<KeyListRequest, "prefix">>;
 
 /** Lists keys with their sizes, without their values. Available as `client.keys`. */
 export class KeyLists {

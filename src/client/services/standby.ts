@@ -33,7 +33,7 @@ const methods = {
   wait: clientMethod(StandbyDefinition, "standbyWait", "read"),
 };
 
-export interface HandOverOptions extends CallOptions {
+interface HandOverOptions extends CallOptions {
   /** The id of a switchover. With it, writes resume by themselves unless the call is repeated with `isFinal`. Default: they stay rejected. */
   readonly id?: string | undefined;
   readonly isFinal?: boolean | undefined;
@@ -41,7 +41,7 @@ export interface HandOverOptions extends CallOptions {
   readonly force?: boolean | undefined;
 }
 
-export interface WaitOptions extends CallOptions {
+interface WaitOptions extends CallOptions {
   /** A client URL that the standby advertises. Default: any standby that is no drill. */
   readonly standby?: string | undefined;
 }

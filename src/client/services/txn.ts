@@ -3,7 +3,7 @@ import type { Compare, RequestOp, TxnRequest, TxnResponse } from "../../gen/etcd
 import type { CallOptions } from "../options.js";
 
 /** Sends a complete transaction. */
-export type CommitTxn = (request: TxnRequest, options: CallOptions) => Promise<TxnResponse>;
+type CommitTxn = (request: TxnRequest, options: CallOptions) => Promise<TxnResponse>;
 
 /**
  * A transaction. Each part may be called several times; the conditions or operations add up. Nothing is sent

@@ -14,7 +14,7 @@
 import type { WatchResponse } from "../../gen/etcdserver.js";
 import type { Watcher } from "./watcher.js";
 
-export interface WatchCreationDeps {
+interface WatchCreationDeps {
   /** Returns false if there is no stream, or if it takes no requests yet. */
   readonly create: (watcher: Watcher) => boolean;
   readonly cancel: (watchId: bigint) => void;

@@ -46,7 +46,7 @@ export interface WatcherOwner {
   ended(watcher: Watcher): void;
 }
 
-export interface WatcherOptions extends ConnectionListener {
+interface WatcherOptions extends ConnectionListener {
   /** The create request without start revision and watch id, which differ from stream to stream. */
   readonly request: Omit<WatchCreateRequest, "startRevision" | "watchId">;
   /** 0: only events after the server has accepted the watch. */

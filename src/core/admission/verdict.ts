@@ -39,8 +39,7 @@ interface WaitForecast {
   readonly takesMs: number;
 }
 
-export type Verdict =
-  { readonly kind: "serve" } | { readonly kind: "refuse"; readonly misses: RefusalSeries };
+type Verdict = { readonly kind: "serve" } | { readonly kind: "refuse"; readonly misses: RefusalSeries };
 
 /** The largest margin, as a part of the time for which a call could wait. A forecast gets it twice. */
 const marginPartMax = 3 / 8;

@@ -10,7 +10,7 @@
 import { assert } from "../../base/assert.js";
 import { admissionFigures as figures } from "./figures.js";
 
-export interface Window {
+interface Window {
   /** Writes start while less than this is in flight. */
   readonly cost: number;
   /** The delay without a queue. It is infinite before the first round. */
@@ -26,7 +26,7 @@ export interface Window {
 }
 
 /** The writes of about one round trip. */
-export interface Round {
+interface Round {
   /** Their mean time from the start to the outcome. */
   readonly delayMs: number;
   /** The most that this member had in flight. */

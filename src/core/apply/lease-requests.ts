@@ -4,7 +4,7 @@ import { field, messageReader } from "../../base/protobuf/message-reader.js";
 import { ProtoReader, ProtoWriter } from "../../base/protobuf/protowire.js";
 import type { LeaseCheckpoint } from "../lease/checkpoints.js";
 
-export interface LeaseGrant {
+interface LeaseGrant {
   /** Signed; 0: the server is to choose. */
   readonly id: LeaseId;
   readonly ttlSeconds: number;

@@ -33,7 +33,7 @@ import type { TxnPlan } from "../mvcc/txn-plan.js";
 
 export const usageLimitsKey = "limit/all";
 
-export type Subject = NonNullable<UsageLimit["subject"]>;
+type Subject = NonNullable<UsageLimit["subject"]>;
 
 interface UsageLimitsDeps {
   readonly records: StateRecords;

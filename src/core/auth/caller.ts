@@ -29,7 +29,7 @@ export interface Caller {
   readonly trace?: CallTrace | undefined;
 }
 
-export interface ClientCall {
+interface ClientCall {
   readonly cancelled: boolean;
   readonly isHalfClosed?: boolean;
   /** Address of the client, "host:port". */

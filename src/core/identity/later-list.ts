@@ -13,7 +13,7 @@ import type { ClusterDirectory } from "../ports/peer-rpcs.js";
 import { relationOf } from "../timelines/identity.js";
 import { answeringMember, kinshipOf } from "./origin.js";
 
-export type MemberList = Pick<ClusterDirectory, "clusterId" | "members" | "removed" | "origin">;
+type MemberList = Pick<ClusterDirectory, "clusterId" | "members" | "removed" | "origin">;
 
 export interface OwnList extends MemberList {
   /** The forced ids that this member has replaced by forcing. */

@@ -33,7 +33,7 @@ export const selfManagedKey = "cluster/lifecycle";
 export const firstFeatureVersion = 1;
 
 /** The members of raft's configuration, by their roles there. */
-export interface Roles {
+interface Roles {
   readonly voters: readonly MemberId[];
   readonly learners: readonly MemberId[];
   /** Voters of the configuration that a joint one replaces. */

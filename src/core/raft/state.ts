@@ -42,7 +42,7 @@ export function droppedProposal(reason: DropReason): ProposeOutcome {
 }
 
 /** Output that the next `Ready` will hand out. */
-export interface Outbox {
+interface Outbox {
   /** May be sent immediately. */
   messages: Message[];
   /**
@@ -53,7 +53,7 @@ export interface Outbox {
   readStates: ReadState[];
 }
 
-export interface Timer {
+interface Timer {
   /** Ticks since the last message from a leader; on the leader itself, since the last check of the quorum. */
   electionElapsed: number;
   /**
@@ -64,7 +64,7 @@ export interface Timer {
 }
 
 /** State that only a leader uses; cleared at each change of role or term. */
-export interface Leadership {
+interface Leadership {
   /** Target of the current leadership transfer, or `noMember`. Raft thesis, section 3.10. */
   transferee: MemberId;
   /** True once the target of the current transfer was asked to campaign. */

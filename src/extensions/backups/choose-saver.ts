@@ -3,7 +3,7 @@ import type { MemberId } from "../../base/brand.js";
 import type { BackupReport } from "../../core/ports/peer-rpcs.js";
 
 /** A member that could save the backups of the cluster. */
-export interface Candidate extends Pick<BackupReport, "saves" | "isAble"> {
+interface Candidate extends Pick<BackupReport, "saves" | "isAble"> {
   readonly id: MemberId;
 }
 

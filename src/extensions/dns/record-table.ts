@@ -10,7 +10,7 @@ export interface StoredRecord {
 }
 
 /** A key whose value is no record. */
-export interface BadRecord {
+interface BadRecord {
   readonly key: string;
   readonly problem: string;
 }

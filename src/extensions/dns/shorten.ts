@@ -26,7 +26,7 @@ const dataNames: Readonly<Record<number, { readonly before: number; readonly cou
 /** Old clients do not understand a pointer in it (RFC 2782). Later names may point to it. */
 const srvType = 33;
 
-export interface ShortenOptions {
+interface ShortenOptions {
   readonly bytesMax: number;
   /** The last record is one of EDNS, without options. It is kept. */
   readonly hasEdns: boolean;

@@ -9,7 +9,7 @@ import { dnsLimits } from "./limits.js";
 /** Returns the answer to a message, or undefined if it gets none. Never throws. */
 export type Answerer = (message: Buffer, options: { readonly overTcp: boolean }) => Buffer | undefined;
 
-export interface ListenAddress {
+interface ListenAddress {
   /** An IP address. */
   readonly host: string;
   readonly port: number;

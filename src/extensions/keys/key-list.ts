@@ -50,7 +50,7 @@ export interface KeyListEntry {
   readonly modRevision: Revision;
 }
 
-export interface KeyList {
+interface KeyList {
   readonly entries: readonly KeyListEntry[];
   /** Number of entries without the limit. */
   readonly entryCount: number;

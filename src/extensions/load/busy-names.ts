@@ -12,7 +12,7 @@ import type { Clock } from "../../core/ports/clock.js";
 import { hostOf } from "../../loop/client.js";
 import { loadLimits } from "./limits.js";
 
-export interface BusyName {
+interface BusyName {
   /** Bytes as latin1. */
   readonly name: string;
   readonly perSecond: number;

@@ -22,7 +22,7 @@ import { proxyLimits } from "./limits.js";
 
 const caller = "proxy/register";
 
-export interface RegisterOptions {
+interface RegisterOptions {
   /** The key prefix, including the namespace if there is one. */
   readonly prefix: string;
   readonly ttlSeconds: number;

@@ -26,7 +26,7 @@ const retryMs = 1_000;
 /** The timeout of each call to the primary. */
 const timeoutMs = 3_000;
 
-export interface SwitchoverDeps extends TimelineDeps, Pick<StandbyPorts, "connect"> {
+interface SwitchoverDeps extends TimelineDeps, Pick<StandbyPorts, "connect"> {
   readonly conditions: Conditions;
   readonly roles: Pick<RoleMachine, "role">;
   readonly source: Source;

@@ -4,7 +4,7 @@ import { ExportTraceServiceResponse } from "../../gen/otlp.js";
 import { RetryInfo } from "../../gen/rpc_status.js";
 import { RpcStatus, StatusCode } from "../../http2/rpc.js";
 
-export interface PartialSuccess {
+interface PartialSuccess {
   readonly rejectedSpans: number;
   /** A warning if no span was rejected. */
   readonly text: string;

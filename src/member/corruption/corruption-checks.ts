@@ -274,7 +274,7 @@ interface MemberHash {
   readonly hash: number | "behind" | undefined;
 }
 
-export interface Verdict {
+interface Verdict {
   /** Members with the same hash, without those of the majority. Empty if all members that were compared agree. */
   readonly deviating: readonly (readonly MemberHash[])[];
   /** False: nobody can tell which of the deviating members are right. */
@@ -282,7 +282,7 @@ export interface Verdict {
 }
 
 /** `found` has all members of the cluster. Those that could not be compared count for the size of a majority. */
-export function judgeHashes(found: readonly MemberHash[]): Verdict {
+function judgeHashes(found: readonly MemberHash[]): Verdict {
   const answered = found.filter(({ hash }) => hash !== undefined);
   const isMajority = (group: readonly MemberHash[]): boolean => 2 * group.length > found.length;
   const all = [...groupBy(answered, ({ hash }) => hash).values()];

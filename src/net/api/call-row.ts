@@ -32,7 +32,7 @@ export interface CallRow<Request> {
 }
 
 /** "read": a second attempt does no harm, whatever became of the first. That includes logins and keep-alives. */
-export type Effect = "read" | "write";
+type Effect = "read" | "write";
 
 /**
  * "never": the call has no caller, or gives one answer without waiting for other clients. "request": its login, and `needs.caller` for its

@@ -10,11 +10,7 @@ import type { AdmitCaller, RecheckCaller, ServiceMethod } from "./service.js";
  * Called for each request that its caller may make, before it is handled. An error refuses the request. A result replaces
  * the caller, and hears how the request ends.
  */
-export type RequestListener = (
-  request: unknown,
-  caller: Caller,
-  call: CallContext,
-) => ObservedCaller | undefined;
+type RequestListener = (request: unknown, caller: Caller, call: CallContext) => ObservedCaller | undefined;
 
 export interface ObservedCaller extends Caller {
   /** `error`: undefined after a success. Each request of a client's stream ends when it was admitted. */

@@ -13,7 +13,7 @@ import { rpcCodecs } from "../peer/rpc-codecs.js";
 import { type Answer, exchange, type OpenRequest } from "./exchange.js";
 import { etcdPaths, promotionRefusals } from "./protocol.js";
 
-export interface AskOptions {
+interface AskOptions {
   readonly open: OpenRequest;
   readonly url: string;
   readonly timeoutMs: number;

@@ -4,7 +4,7 @@ import type { Readable } from "node:stream";
 import { limits } from "../../base/limits.js";
 import { setTimeout } from "../../base/timers.js";
 
-export interface RequestHead {
+interface RequestHead {
   readonly method: "GET" | "POST";
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;

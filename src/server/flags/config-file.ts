@@ -215,7 +215,7 @@ function integerText(text: string): string | undefined {
 }
 
 /** Texts such as 1.10 are refused, because a parser can read them as the number 1.1. etcd refuses all numbers. */
-export function textOf({ value, text }: ConfigScalar): string {
+function textOf({ value, text }: ConfigScalar): string {
   if (typeof value === "string") return value;
   if (String(value) === text) return text;
   throw new ConfigError("YAML does not read this as a text; put it in quotes");

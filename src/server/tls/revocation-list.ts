@@ -39,7 +39,7 @@ export function parseRevocationLists(bytes: Buffer): RevokedSerials {
  * "presumed revoked": another CA lists its number, and its own CA has no list. "spared": another CA lists its number, but that entry
  * cannot mean this certificate.
  */
-export type Verdict = "not listed" | "revoked" | "presumed revoked" | "spared";
+type Verdict = "not listed" | "revoked" | "presumed revoked" | "spared";
 
 /** `isIssuer`: the certificate is that of a CA above the one that the other side uses. */
 export function verdictOn(

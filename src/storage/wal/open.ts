@@ -21,7 +21,7 @@ import { readSegment, SegmentFile } from "./segment-file.js";
 import { newestRun, type SegmentRef, segmentRef, sortedSegments } from "./segment-name.js";
 import { logCaller, Wal, type WalDeps } from "./wal.js";
 
-export interface CreateOptions {
+interface CreateOptions {
   /** Opaque bytes (etcdserverpb.Metadata), repeated at the start of every segment. */
   readonly metadata: Uint8Array;
   /** The size of a new segment: `limits.walSegmentBytes`, less in tests. */

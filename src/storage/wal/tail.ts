@@ -44,8 +44,7 @@ import {
 export const sectorBytes = 512;
 
 /** The reason why reading stopped: an invalid frame, or a complete one whose checksum does not match. */
-export type BadRecord =
-  Exclude<FrameRead, { kind: "frame" }> | { readonly kind: "checksum"; readonly end: number };
+type BadRecord = Exclude<FrameRead, { kind: "frame" }> | { readonly kind: "checksum"; readonly end: number };
 
 /**
  * Judges the position `at` in the last segment, where reading stopped. Undefined: an incomplete write, which was

@@ -33,7 +33,7 @@ export interface StoredRange extends RestoreChoices {
 }
 
 /** The bytes are shared: never write to them. */
-export type StoredPair = Pick<KeyValue, "key" | "value" | "lease">;
+type StoredPair = Pick<KeyValue, "key" | "value" | "lease">;
 
 export interface StoredKeys {
   readonly revision: Revision;

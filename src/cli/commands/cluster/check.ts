@@ -19,7 +19,7 @@ import type { CliHost } from "../../host.js";
 import { Progress } from "../../progress.js";
 import { readTls, type Session } from "../../session.js";
 
-export interface Load {
+interface Load {
   readonly perSecond: number;
   /** Writes at the same time. */
   readonly clients: number;
@@ -134,7 +134,7 @@ export function judgeLoad(
 }
 
 /** The flags shared by `check perf` and `check datascale`, which both write keys below a prefix and remove them. */
-export function checkFlags(prefix: string, loadUsage: string): readonly FlagSpec[] {
+function checkFlags(prefix: string, loadUsage: string): readonly FlagSpec[] {
   return [
     { ...textFlag("load", loadUsage, "s"), choices: loadNames },
     textFlag("prefix", "prefix of the written keys", prefix),

@@ -121,7 +121,7 @@ function readEnvironment({ environment }: CliHost): EnvironmentKeys {
 }
 
 /** Prints events until the watch ends, then the reason. Errors: CliFailure, CliExit. */
-export async function follow(
+async function follow(
   { host }: Pick<CommandContext, "host">,
   printer: Printer,
   watcher: Watcher,

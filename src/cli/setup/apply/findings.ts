@@ -12,7 +12,7 @@ import type { Finding } from "./state.js";
 /** The key that etcd's `endpoint health` reads. */
 const probeKey = "health";
 
-export interface Targets {
+interface Targets {
   readonly ready: readonly Host[];
   /** Known not to run, or out of reach. Each look would wait for their answer. */
   readonly skipped: readonly Host[];

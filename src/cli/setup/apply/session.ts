@@ -30,7 +30,7 @@ export class HostError extends Error {
 /** The verb has changed nothing, and may work later. */
 export class HostBusyError extends HostError {}
 
-export interface SessionOptions {
+interface SessionOptions {
   /** The destination as ssh accepts it. */
   readonly destination: string;
   /** "": as ssh is configured. */

@@ -2,7 +2,7 @@
 import type { Host, RotationPhase } from "../plan.js";
 
 /** The files of a folder, without the history. */
-export interface Folder {
+interface Folder {
   /** The digest of each. */
   readonly files: ReadonlyMap<string, string>;
   /** The digest of settings.env without the list of members, which a member with data does not need. */

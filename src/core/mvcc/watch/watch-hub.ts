@@ -33,7 +33,7 @@ import { eventOptionsMask, WatchOption } from "./watch-options.js";
 import type { StreamHub } from "./watch-stream.js";
 import { type WatchOutlet, WatchStream } from "./watch-stream.js";
 
-export interface WatchHubDeps {
+interface WatchHubDeps {
   readonly source: () => Omit<WatchSource, "later">;
   /**
    * Called when `catchUp` has work to do. The call comes from inside other methods of the hub, so it must not

@@ -44,7 +44,7 @@ export function watchMethod(
   };
 }
 
-export class WatchCall implements RequestTaker<Uint8Array>, WatchClient {
+class WatchCall implements RequestTaker<Uint8Array>, WatchClient {
   readonly metadata: CallMetadata;
   readonly checksTimeline: boolean;
   readonly acceptsAnyProgress: boolean;

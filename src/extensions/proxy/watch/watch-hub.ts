@@ -20,7 +20,7 @@ import { decodeMessage } from "../namespace.js";
 import type { ClientWatch } from "./client-watch.js";
 import { MemberWatch, type WatchOwner } from "./member-watch.js";
 
-export interface WatchHubDeps {
+interface WatchHubDeps {
   readonly link: ClusterLink;
   /** Undefined without a namespace. */
   readonly watches: Translation | undefined;

@@ -32,7 +32,7 @@ interface Login {
 }
 
 /** The watches of a stream. They get nothing while its right `isInDoubt`. */
-export interface Watches {
+interface Watches {
   /** Cancels those that `mayRead` refuses. Errors: PermissionDenied instead, if that is all of them. */
   keepOnly(mayRead: (keys: KeyInterval) => boolean): Steps<void>;
   /** The stream is about to end, and its client will resume the watches. */

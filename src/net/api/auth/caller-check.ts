@@ -13,7 +13,7 @@ import { CallRight, type CallRightDeps } from "./call-right.js";
 import type { Identification } from "./identification.js";
 
 /** A call that its caller may not make. */
-export interface Refusal {
+interface Refusal {
   readonly row: CallRow<unknown>;
   readonly request: unknown;
   readonly call: CallContext;

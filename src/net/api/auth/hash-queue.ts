@@ -21,7 +21,7 @@ interface WaitingCall {
   readonly cancelled: boolean;
 }
 
-export interface HashRequest {
+interface HashRequest {
   readonly password: string;
   /** See PasswordHasher. */
   readonly salt: string | number;

@@ -42,7 +42,7 @@ export function leaseMethods(member: Member, options: LeaseOptions): readonly Se
   ];
 }
 
-export interface GrantedLease {
+interface GrantedLease {
   readonly id: LeaseId;
   readonly ttlSeconds: number;
 }

@@ -143,7 +143,7 @@ export function deleteOp(key: Uint8Array): RequestOp {
   return { request: { $case: "requestDeleteRange", value: { key, rangeEnd: emptyBytes, prevKv: false } } };
 }
 
-export interface QueueEntry {
+interface QueueEntry {
   /** Create revision of the candidate's key: its place in the queue. */
   readonly createRevision: Revision;
   /** False if the lease was already in the queue. */

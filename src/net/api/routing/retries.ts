@@ -15,7 +15,7 @@ const backoffMs = { min: 15, max: 250 };
 export const comesBackMsMax = 200;
 
 /** Equal calls of one connection that follow each other closely. */
-export class Attempts {
+class Attempts {
   /** How long the newest one seems to have been coming back, ms. */
   ageMs = 0;
   /** True if the newest one came without a backoff: it is a new call, or one of several concurrent ones. */

@@ -15,7 +15,7 @@ import { formatId } from "../../../member/cluster/ids.js";
 import { ConfigError } from "../../flags/config-error.js";
 import type { DiscoveryService, StoredPair } from "./discovery-service.js";
 
-export interface Registration {
+interface Registration {
   readonly token: string;
   readonly memberId: MemberId;
   /** "name=url,name=url" */

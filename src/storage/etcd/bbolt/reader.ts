@@ -19,7 +19,7 @@ export interface Pair {
   readonly value: Uint8Array;
 }
 
-export interface Bucket {
+interface Bucket {
   readonly name: string;
   /** The pairs in key order. They can be read once. Errors: SnapshotError. */
   readonly pairs: Iterable<Pair>;
