@@ -1,11 +1,11 @@
 import { useState } from "preact/hooks";
 import { bytesText } from "../../../src/base/text/quantities.js";
 import { readableText } from "../api/bytes.js";
+import { GatewayError } from "../api/gateway.js";
 import { neverMs, usePolled } from "../api/polled.js";
-import { type Pair, putIfSame } from "../api/store.js";
+import { get, type Pair, putIfSame } from "../api/store.js";
 import { Loaded, Notice } from "../parts/states.js";
 import { Changes } from "./changes.js";
-import { historyOf } from "./history.js";
 import { preview } from "./value-editor.js";
 import { bestForm, inForm } from "./value-forms.js";
 
@@ -86,4 +86,28 @@ function OldValue({ old, before }: OldValueProps) {
 
 function textOf(value: Uint8Array): string {
   return inForm(value, bestForm(value)) ?? "";
+}
+
+interface History {
+  readonly values: readonly Pair[];
+  /** True if older values are gone because the store was compacted. */
+  readonly isCut: boolean;
+}
+
+/** Loads at most `count` values of a key, the newest first. Errors: GatewayError. */
+async function historyOf(key: Uint8Array, newest: Pair, count: number): Promise<History> {
+  const values = [newest];
+  let oldest = newest;
+  while (values.length < count && oldest.modRevision !== oldest.createRevision) {
+    try {
+      const before = await get(key, String(BigInt(oldest.modRevision) - 1n));
+      if (before === undefined) break;
+      values.push(before);
+      oldest = before;
+    } catch (error) {
+      if (!(error instanceof GatewayError) || !error.message.includes("compacted")) throw error;
+      return { values, isCut: true };
+    }
+  }
+  return { values, isCut: false };
 }

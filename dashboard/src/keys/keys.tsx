@@ -5,7 +5,6 @@ import { keysText } from "../numbers.js";
 import { Choice } from "../parts/choice.js";
 import { Page } from "../parts/page.js";
 import { Empty, Notice } from "../parts/states.js";
-import { useSettled } from "../settled.js";
 import type { PanelProps } from "../shell/panel-props";
 import { setNewKey, useDrafts } from "./drafts.js";
 import { ExactKey } from "./exact-key.js";
@@ -143,4 +142,14 @@ function Unsaved({ onSelect }: Pick<FolderProps, "onSelect">) {
 function folderOf(key: Uint8Array | undefined): string {
   const name = key === undefined ? "" : shownKey(key);
   return name.slice(0, name.lastIndexOf("/") + 1);
+}
+
+/** Follows a value that somebody types, after a pause of `pauseMs`. */
+function useSettled<Value>(value: Value, pauseMs: number): Value {
+  const [settled, setSettled] = useState(value);
+  useEffect(() => {
+    const timer = setTimeout(() => setSettled(value), pauseMs);
+    return () => clearTimeout(timer);
+  }, [value, pauseMs]);
+  return settled;
 }

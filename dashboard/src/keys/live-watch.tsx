@@ -6,7 +6,6 @@ import { clockText } from "../numbers.js";
 import { Page } from "../parts/page.js";
 import { Badge, Empty, Notice } from "../parts/states.js";
 import { type Column, Table } from "../parts/table.js";
-import { PrefixField } from "../prefix-field.js";
 import { addressOf } from "./key-address.js";
 import { preview } from "./value-editor.js";
 
@@ -63,7 +62,13 @@ export function LiveWatch() {
         </button>
       }
     >
-      <PrefixField value={prefix} onChange={setPrefix} />
+      <input
+        type="search"
+        placeholder="Keys that begin with…"
+        aria-label="Prefix"
+        value={prefix}
+        onInput={({ currentTarget }) => setPrefix(currentTarget.value)}
+      />
       {problem && <Notice kind="bad">{problem}</Notice>}
       <section class="card" aria-label="Changes">
         {shown.length === 0 ? (

@@ -6,8 +6,10 @@ import { utf8Bytes } from "../../base/bytes.js";
 import { MetricRegistry } from "../../base/etcd/metrics.js";
 import type { Logger } from "../../base/logger.js";
 import { setInterval } from "../../base/timers.js";
+import { fileDescriptors } from "../../gen/descriptors.js";
 import { GrpcService, noCalls } from "../../http2/grpc/grpc-service.js";
 import { respond, respondError, respondNotFound, targetOf } from "../../http2/http/respond.js";
+import type { RpcMethod } from "../../http2/rpc.js";
 import type { HttpHandler, HttpResponse } from "../../http2/server/server-contract.js";
 import { refreshProcessMetrics } from "../../net/api/http/process-metrics.js";
 import { ClusterLink } from "../../net/api/routing/cluster-link.js";
@@ -29,10 +31,13 @@ import { buildProxyConfig, type ProxyConfig } from "./config.js";
 import { type MemberConnector, memberConnector } from "./connect.js";
 import { findEndpoints } from "./endpoints.js";
 import { grpcProxy, runStart, warnOfWords } from "./flags.js";
+import { forwardedMethod } from "./forward.js";
 import { proxyLimits } from "./limits.js";
 import { proxiesAsMembers, syncEndpoints } from "./member-list.js";
-import { proxyMethods } from "./methods.js";
+import { Namespace } from "./namespace.js";
 import { ProxyRegister } from "./proxy-register.js";
+import { watchMethod } from "./watch/watch-call.js";
+import { WatchHub } from "./watch/watch-hub.js";
 
 const caller = "server/proxy";
 
@@ -170,4 +175,25 @@ function servePages(pages: Pages): HttpHandler {
     if (page === undefined) respondNotFound(response);
     else page(response).catch(() => respondError(response, 500, "Internal server error"));
   };
+}
+
+/**
+ * The services of the proxy, which are those of a member.
+ * `prefix`: all keys of clients begin with it, and they do not see it; empty: none. `own`: methods that the proxy answers itself.
+ */
+function proxyMethods(
+  prefix: Uint8Array,
+  own: readonly RpcMethod[],
+  { link, registry }: Omit<PagesDeps, "connector">,
+): readonly RpcMethod[] {
+  const namespace = prefix.length === 0 ? undefined : new Namespace(prefix);
+  const watches = namespace?.translation("/etcdserverpb.Watch/Watch");
+  const answered = [...own, watchMethod(new WatchHub({ link, watches, registry }), watches)];
+  const others = fileDescriptors
+    .flatMap(({ methods }) => methods)
+    .filter(({ path }) => answered.every((method) => method.path !== path));
+  return [
+    ...answered,
+    ...others.map((method) => forwardedMethod(method, link, namespace?.translation(method.path))),
+  ];
 }
