@@ -3,7 +3,7 @@ import "../support/vitest/own-modules.js";
 import { afterEach, expect, test, vi } from "vitest";
 import { Later } from "../../src/base/async/later.js";
 import { nextTurn } from "../../src/base/async/next-turn.js";
-import { fileWaitMsMax, oneAtATime, readOrElse } from "../../src/base/async/one-at-a-time.js";
+import { oneAtATime, readOrElse } from "../../src/base/async/one-at-a-time.js";
 
 afterEach(() => void vi.useRealTimers());
 
@@ -32,7 +32,7 @@ test("while a read hangs, callers get the fallback, and only the first ones wait
   const read = vi.fn(() => answer);
   const latest = readOrElse(read, () => "old");
   const first = latest();
-  await vi.advanceTimersByTimeAsync(fileWaitMsMax);
+  await vi.advanceTimersByTimeAsync(500);
   expect([await first, await latest(), await latest()]).toEqual(["old", "old", "old"]);
   expect(read).toHaveBeenCalledOnce();
   disk.resolve("new");

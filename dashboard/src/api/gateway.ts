@@ -15,7 +15,7 @@ export class GatewayError extends Error {
 }
 
 /** gRPC codes that the page treats in its own way. */
-export const Code = { InvalidArgument: 3, NotFound: 5, PermissionDenied: 7, Unavailable: 14 } as const;
+export const Code = { InvalidArgument: 3, PermissionDenied: 7, Unavailable: 14 } as const;
 
 /** The password that got the token; undefined after a reload. */
 let password: string | undefined;

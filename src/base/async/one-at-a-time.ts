@@ -7,7 +7,7 @@ import { setTimeout } from "../timers.js";
 import { InOrder } from "./in-order.js";
 
 /** A connection or request waits this long for a certificate file or the size of a disk. */
-export const fileWaitMsMax = 500;
+const fileWaitMsMax = 500;
 
 /** The result of the function is that of a run which began after the call. Calls during a run share the next one. */
 export function oneAtATime<Result>(task: () => Promise<Result>): () => Promise<Result> {

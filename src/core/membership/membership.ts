@@ -30,7 +30,7 @@ export const featureVersionKey = "cluster/level";
 export const selfManagedKey = "cluster/lifecycle";
 
 /** The feature version of a log that has no record of one. */
-export const firstFeatureVersion = 1;
+const firstFeatureVersion = 1;
 
 /** The members of raft's configuration, by their roles there. */
 interface Roles {

@@ -24,7 +24,7 @@ import {
 } from "./size.js";
 
 /** Damage that comes back sooner has a cause that rebuilding does not cure, and could cost one copy after the other. */
-export const rebuildIntervalMs = 3_600_000;
+const rebuildIntervalMs = 3_600_000;
 export const learnerStallMs = 300_000;
 
 type Wait = Extract<JoinAnswer, { readonly kind: "wait" }>;

@@ -52,8 +52,6 @@ export interface RestorableSeries extends Series, History {
 }
 
 export class SeveralSeries extends SnapshotError {
-  readonly choices: readonly string[];
-
   constructor(
     directory: string,
     candidates: readonly RestorableSeries[],
@@ -62,7 +60,6 @@ export class SeveralSeries extends SnapshotError {
     const choices = candidates.map((series) => `${directory}#${namesOf(series)[0]}`);
     const lines = candidates.map((series, at) => `\n  ${shell`${choices[at]!}`}  ${describe(series)}`);
     super(`${directory} ${problem}. Name one of these in place of the directory:${lines.join("")}`);
-    this.choices = choices;
   }
 }
 

@@ -117,7 +117,7 @@ const [zero, nine] = [0x30, 0x39];
  * "/registry/pods/" for "/registry/pods/default/a", "app/" for "app/a", "user:" for "user:17", "key" for "key17". A key without parts
  * is its own prefix.
  */
-export function prefixOf(key: Uint8Array): string {
+function prefixOf(key: Uint8Array): string {
   const inspected = key.subarray(0, loadLimits.busyNameBytesMax);
   // A slash at the beginning ends no part.
   const first = inspected.indexOf(slash, 1);

@@ -67,7 +67,7 @@ export function isBroken(suite: string): boolean {
 }
 
 /** Returns the OpenSSL names in the same order, without broken suites. Errors: ConfigError if one is unknown, or none is left. */
-export function openSslCipherNames(ianaNames: readonly string[]): readonly string[] {
+function openSslCipherNames(ianaNames: readonly string[]): readonly string[] {
   const names = ianaNames.filter((name) => !isBroken(name));
   if (names.length === 0 && ianaNames.length > 0) {
     throw new ConfigError(`only broken TLS cipher suites are given: ${ianaNames.join(", ")}`);

@@ -17,22 +17,16 @@ import { checkAddress, type Resolver } from "./address-check.js";
 import { type FileState, failureOf } from "./certificate-files.js";
 import { Revocations } from "./revocations.js";
 
-/** True if both lists are empty, or if one of them has a name of `certificate`. */
-export function isAllowed(
+/** Errors: RefusedCertificate unless both lists are empty, or one of them has a name of `certificate`. */
+export function checkAllowed(
   certificate: X509Certificate,
-  lists: Pick<TlsConfig, "allowedCommonNames" | "allowedHostnames">,
-): boolean {
-  const { allowedCommonNames, allowedHostnames } = lists;
-  if (allowedCommonNames.length === 0 && allowedHostnames.length === 0) return true;
+  { allowedCommonNames, allowedHostnames }: Pick<TlsConfig, "allowedCommonNames" | "allowedHostnames">,
+): void {
+  if (allowedCommonNames.length === 0 && allowedHostnames.length === 0) return;
   const commonName = commonNameOf(certificate);
-  if (commonName !== undefined && allowedCommonNames.includes(commonName)) return true;
-  return allowedHostnames.some((name) => isValidForHost(certificate, name, "etcd"));
-}
-
-/** Errors: RefusedCertificate unless `certificate` is allowed. */
-export function checkAllowed(certificate: X509Certificate, tls: TlsConfig): void {
-  if (!isAllowed(certificate, tls))
-    throw new RefusedCertificate("NOT_ALLOWED", "client certificate authentication failed");
+  if (commonName !== undefined && allowedCommonNames.includes(commonName)) return;
+  if (allowedHostnames.some((name) => isValidForHost(certificate, name, "etcd"))) return;
+  throw new RefusedCertificate("NOT_ALLOWED", "client certificate authentication failed");
 }
 
 export class CertificateRules {

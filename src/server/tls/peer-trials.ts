@@ -17,7 +17,7 @@ import { loggedUrls, usesTls } from "../flags/urls.js";
 import { renewalMsMax } from "./certificate-files.js";
 
 /** Reports reuse a handshake for this long, ms, unless an own file changes: `top` asks every second. So a peer's fault shows as soon as an own one. */
-export const trialHoldsMs = renewalMsMax;
+const trialHoldsMs = renewalMsMax;
 /** The same for one that failed, ms. Whoever repairs the files of the other member wants to see the effect. */
 const failedTrialHoldsMs = 1_000;
 

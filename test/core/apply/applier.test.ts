@@ -9,7 +9,7 @@ import { ownFeatureVersion } from "../../../src/core/apply/own-requests.js";
 import { RequestField } from "../../../src/core/apply/raft-request.js";
 import type { ApplyResult } from "../../../src/core/apply/result.js";
 import type { LoggedIdentity } from "../../../src/core/auth/caller.js";
-import { firstFeatureVersion, Membership } from "../../../src/core/membership/membership.js";
+import { Membership } from "../../../src/core/membership/membership.js";
 import {
   AlarmRequest_AlarmAction,
   AlarmType,
@@ -294,7 +294,7 @@ describe("while authentication is on", () => {
 test("the state keeps the level that a member needs for the log, so that no older release gets it later", () => {
   const state = new State();
   state.apply(RequestField.UsageLimitSet, emptyBytes);
-  expect(state.membership.featureVersion).toBe(firstFeatureVersion);
+  expect(state.membership.featureVersion).toBe(1);
   // The entry counts although it is refused here.
   state.apply(RequestField.Lifecycle, emptyBytes);
   expect(new Membership({ records: state.records }).featureVersion).toBe(ownFeatureVersion);

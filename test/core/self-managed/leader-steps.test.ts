@@ -8,7 +8,6 @@ import {
   type JoinStep,
   joinStep,
   memberChangeOf,
-  rebuildIntervalMs,
   type UpkeepStep,
   upkeepSteps,
 } from "../../../src/core/self-managed/leader-steps.js";
@@ -155,7 +154,7 @@ describe("a process that asks to join", () => {
   test("is rebuilt at most once an hour, which holds up no wiped member", () => {
     const cluster = new Cluster().stop("m1");
     expect(cluster.ask("m1", { disk: "damaged" })).toBe("rebuilding m1; admitted as 4");
-    cluster.start("m1").stop("m2").nowMs = rebuildIntervalMs - 1;
+    cluster.start("m1").stop("m2").nowMs = 60 * 60_000 - 1;
     expect(cluster.ask("m2", { disk: "damaged" })).toMatch(/^m1 was rebuilt less than an hour ago/);
     expect(cluster.upkeep({ corrupt: [1n] })).toMatch(/^m0 is not rebuilt: m1 was rebuilt/);
     expect(cluster.ask("m2")).toMatch(/^replacing m2/);

@@ -166,7 +166,7 @@ async function revisionOf(from: string, target: RestoreTarget = { kind: "newest"
 async function choices(): Promise<readonly string[]> {
   const error = await revisionOf(directory.path).catch((error: unknown) => error);
   expect(error).toBeInstanceOf(SeveralSeries);
-  return (error as SeveralSeries).choices;
+  return [...(error as Error).message.matchAll(/^ {2}'?([^\s']+)/gm)].map(([, choice]) => choice!);
 }
 
 /** The newest revision of each candidate that a restore lists. */

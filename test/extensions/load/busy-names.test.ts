@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { utf8Bytes } from "../../../src/base/bytes.js";
 import { anonymous, type Identity } from "../../../src/core/auth/caller.js";
-import { BusyNames, prefixOf } from "../../../src/extensions/load/busy-names.js";
+import { BusyNames } from "../../../src/extensions/load/busy-names.js";
 import { loadLimits } from "../../../src/extensions/load/limits.js";
 
 /** A clock that a test sets, with one timer. */
@@ -31,7 +31,12 @@ test.each([
   ["greeting", "greeting"],
   ["/a", "/a"],
 ])("the key %s counts for the prefix %s", (key, prefix) => {
-  expect(prefixOf(utf8Bytes(key))).toBe(prefix);
+  const clock = new HandClock();
+  const busy = new BusyNames(clock);
+  busy.busiest();
+  busy.count(utf8Bytes(key), anonymous, "[::1]:77");
+  clock.ms += 2_000;
+  expect(busy.busiest().prefixes).toMatchObject([{ name: prefix }]);
 });
 
 test("names are counted from the first question, as requests a second since the last one", () => {

@@ -10,7 +10,6 @@ import { limits } from "../../../src/base/limits.js";
 import { type Logger, silentLogger } from "../../../src/base/logger.js";
 import { KnownPeers, type Lineage } from "../../../src/core/identity/lineage.js";
 import type { MemberRecord } from "../../../src/core/membership/member-record.js";
-import { firstFeatureVersion } from "../../../src/core/membership/membership.js";
 import type { Clock } from "../../../src/core/ports/clock.js";
 import type {
   BackupReport,
@@ -268,7 +267,7 @@ export class Member {
         member: (id) => (members.has(id) ? served(id) : undefined),
         knownPeers,
         watermarks,
-        logFeatureVersion: () => options.logFeatureVersion ?? firstFeatureVersion,
+        logFeatureVersion: () => options.logFeatureVersion ?? 1,
         hasQuorum: () => false,
         events: {
           message: (message) => this.messages.put(message),

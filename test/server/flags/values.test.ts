@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { ConfigError } from "../../../src/server/flags/config-error.js";
 import { parseFeatureGates } from "../../../src/server/flags/feature-gates.js";
-import { openSslCipherNames } from "../../../src/server/flags/tls-policy.js";
+import { tlsPolicy } from "../../../src/server/flags/tls-policy.js";
 import {
   certifiedName,
   checkListenUrls,
@@ -83,11 +83,11 @@ describe("feature gates", () => {
 });
 
 test("cipher suites are translated for OpenSSL, and unknown ones are refused", () => {
-  expect(openSslCipherNames(["TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"])).toEqual([
-    "ECDHE-RSA-AES128-GCM-SHA256",
-  ]);
+  const ciphers = (cipherSuites: readonly string[]) =>
+    tlsPolicy({ minVersion: "", maxVersion: "", cipherSuites, selfSignedValidityYears: 1 }).ciphers;
+  expect(ciphers(["TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"])).toEqual(["ECDHE-RSA-AES128-GCM-SHA256"]);
   const withRc4 = ["TLS_RSA_WITH_RC4_128_SHA", "TLS_RSA_WITH_AES_128_GCM_SHA256"];
-  expect(openSslCipherNames(withRc4)).toEqual(["AES128-GCM-SHA256"]);
-  expect(() => openSslCipherNames(withRc4.slice(0, 1))).toThrow("only broken TLS cipher suites");
-  expect(() => openSslCipherNames(["toString"])).toThrow('unexpected TLS cipher suite "toString"');
+  expect(ciphers(withRc4)).toEqual(["AES128-GCM-SHA256"]);
+  expect(() => ciphers(withRc4.slice(0, 1))).toThrow("only broken TLS cipher suites");
+  expect(() => ciphers(["toString"])).toThrow('unexpected TLS cipher suite "toString"');
 });

@@ -14,7 +14,7 @@ import { isValidForHost } from "../../../src/http2/tls/certificate-name.js";
 import { type ClientTls, singleRequest } from "../../../src/http2/tls/client-tls.js";
 import { noTls } from "../../../src/server/flags/no-tls.js";
 import type { TlsConfig } from "../../../src/server/flags/server-config.js";
-import { isAllowed } from "../../../src/server/tls/certificate-rules.js";
+import { checkAllowed } from "../../../src/server/tls/certificate-rules.js";
 import { namesInHostsFile } from "../../../src/server/tls/hosts-file.js";
 import { dialTls, listenTls } from "../../../src/server/tls/tls.js";
 import { chainFault } from "../../../src/tls/certificate-chain.js";
@@ -143,7 +143,9 @@ describe.each(chainCases)("$title", ({ sent, trusted, fault }) => {
 test.each(hostCases)("a certificate for %s is valid for %s: %s", (name, host, isValid) => {
   const certificate = x509(certificateFor(name));
   expect(isValidForHost(certificate, host, "etcd")).toBe(isValid);
-  expect(isAllowed(certificate, { allowedCommonNames: [], allowedHostnames: [host] })).toBe(isValid);
+  const check = () => checkAllowed(certificate, { allowedCommonNames: [], allowedHostnames: [host] });
+  if (isValid) expect(check).not.toThrow();
+  else expect(check).toThrow("client certificate authentication failed");
 });
 
 test("a wildcard above one label is valid for a server, without a warning", async () => {

@@ -2,7 +2,7 @@
 import { createServer } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 import { expiringProblems } from "../../../src/diagnosis/certificate-problems.js";
-import { trialHoldsMs } from "../../../src/server/tls/peer-trials.js";
+import { renewalMsMax } from "../../../src/server/tls/certificate-files.js";
 import { pem } from "../../support/certificates/built-certificates.js";
 import { makeAuthority } from "../../support/certificates/certificates.js";
 import {
@@ -31,7 +31,7 @@ async function problemsOf(members: readonly MemberFiles[]): Promise<readonly str
 
 /** After a time in which no trial is reused, and every renewal has ended. */
 function laterProblemsOf(members: readonly MemberFiles[]): Promise<readonly string[]> {
-  for (const member of members) member.wait(trialHoldsMs);
+  for (const member of members) member.wait(renewalMsMax);
   return problemsOf(members);
 }
 
