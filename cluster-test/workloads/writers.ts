@@ -74,10 +74,7 @@ export class Writers implements AsyncDisposable {
   /** Holds back new puts until `resume`. Puts under way continue. */
   pause(): void {
     if (this.gate !== undefined || this.stopped) return;
-    let release = (): void => {};
-    const open = new Promise<void>((resolve) => {
-      release = resolve;
-    });
+    const { promise: open, resolve: release } = Promise.withResolvers<void>();
     this.gate = { open, release };
   }
 

@@ -93,10 +93,7 @@ describe.skipIf(etcdVersion === undefined)(`quorate service${reason}`, () => {
     late.pause();
     const stop = new AbortController();
     const store = [`--endpoints=${late.endpoint}`, "--command-timeout=100ms"];
-    let hasSaid = (_text: string): void => {};
-    const said = new Promise<string>((resolve) => {
-      hasSaid = resolve;
-    });
+    const { promise: said, resolve: hasSaid } = Promise.withResolvers<string>();
     const options = { interrupt: stop.signal, onError: (text: string) => hasSaid(text) };
     const ended = quorate(["register", "late", "10.0.0.7:80", ...store], options);
     expect(await said).toMatch(/^Waiting for a member: /);

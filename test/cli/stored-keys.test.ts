@@ -142,9 +142,7 @@ test("a long range comes in bounded pages, which stay valid", async () => {
   const keys = Array.from({ length: 60 }, (_, at) => `k${(at * 7) % 60}`);
   for (const key of keys) put(member, key, key.padEnd(100_000, key));
   const pages = await withKeys(await snapshotOf(member), {}, async (stored) => {
-    const all = [];
-    for await (const page of stored.pages()) all.push(page);
-    return all;
+    return Array.fromAsync(stored.pages());
   });
   expect(Math.max(...pages.map(({ length }) => length))).toBeLessThan(30);
   expect(pages.flat().map(({ key }) => text(key))).toEqual(keys.sort());

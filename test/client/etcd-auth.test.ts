@@ -36,10 +36,7 @@ describe.skipIf(etcdVersion === undefined)(`JSON web tokens${reason}`, () => {
       await Promise.all([watcher.ready(), second.ready()]);
     }
     await admin.auth.roleAdd("other");
-    let renewed = (): void => {};
-    const again = new Promise<void>((resolve) => {
-      renewed = resolve;
-    });
+    const { promise: again, resolve: renewed } = Promise.withResolvers<void>();
     await lease.stop();
     await using kept = client.leases.keepAlive(lease.id, { onRenewed: renewed });
     await again;

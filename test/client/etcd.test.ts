@@ -99,8 +99,7 @@ describe.skipIf(etcdVersion === undefined)(`against a real etcd${reason}`, () =>
   });
 
   test("a snapshot ends with the hash of the bytes before it", async () => {
-    const parts: Uint8Array[] = [];
-    for await (const { blob } of client.maintenance.snapshot()) parts.push(blob);
+    const parts = await Array.fromAsync(client.maintenance.snapshot(), ({ blob }) => blob);
     const whole = Buffer.concat(parts);
     const expected = createHash("sha256").update(whole.subarray(0, -32)).digest("hex");
     expect(whole.subarray(-32).toString("hex")).toBe(expected);

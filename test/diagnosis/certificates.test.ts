@@ -87,8 +87,7 @@ test("the file of each flag with a certificate or a CA has a metric, which follo
   const [peerPort, metricsPort] = await freePorts(2);
   const { now } = Date;
   let laterMs = 0;
-  const clock = vi.spyOn(Date, "now").mockImplementation(() => now() + laterMs);
-  onTestFinished(() => clock.mockRestore());
+  using _clock = vi.spyOn(Date, "now").mockImplementation(() => now() + laterMs);
   const peerUrl = `https://127.0.0.1:${peerPort}`;
   await using _server = await startServer({
     ...Object.fromEntries(files),

@@ -58,10 +58,8 @@ test("a long answer has little waiting, so that it holds up no other answer of i
     };
   onTestFinished(replaceMethod(Sender.prototype, "data", measuring));
   // The slice does not end, and memory is free.
-  const nextStep = vi.spyOn(processLoop, "nextStep").mockResolvedValue();
-  const bursts = vi.spyOn(MemoryAccount.prototype, "allowsBursts", "get").mockReturnValue(true);
-  onTestFinished(() => nextStep.mockRestore());
-  onTestFinished(() => bursts.mockRestore());
+  using _nextStep = vi.spyOn(processLoop, "nextStep").mockResolvedValue();
+  using _bursts = vi.spyOn(MemoryAccount.prototype, "allowsBursts", "get").mockReturnValue(true);
   const server = await startServer({ methods: [unary("Long", async () => new Long())] });
   onTestFinished(server.close);
   const channel = await openChannel(`127.0.0.1:${server.port}`);

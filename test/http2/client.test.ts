@@ -38,10 +38,7 @@ const noMetadata = { timeoutMs: undefined, metadata: {} };
 function collector(onMessage: (bytes: Uint8Array) => void = () => {}) {
   const messages: Buffer[] = [];
   let drained = (): void => {};
-  let ended: (status: RpcStatus) => void = () => {};
-  const end = new Promise<RpcStatus>((resolve) => {
-    ended = resolve;
-  });
+  const { promise: end, resolve: ended } = Promise.withResolvers<RpcStatus>();
   const events: CallEvents = {
     onMessage: (bytes) => {
       messages.push(Buffer.from(bytes));

@@ -102,10 +102,7 @@ describe("while a server drains", () => {
 });
 
 test("an HTTP/1.1 connection ends with the answer that is under way when the server begins to drain", async () => {
-  let answer = (): void => {};
-  const begun = new Promise<void>((resolve) => {
-    answer = resolve;
-  });
+  const { promise: begun, resolve: answer } = Promise.withResolvers<void>();
   let release = (): void => {};
   const server = await startServer({
     http: (_request, response) => {

@@ -22,10 +22,9 @@ test("a member passes the queue, and a client that has left it gets no handshake
   const [peerPort, port] = [await listen("peer"), await listen("client")];
   // Holds the queue for as long as the test needs it.
   const turns: (() => void)[] = [];
-  const held = vi
+  using held = vi
     .spyOn(processLoop.readings as LoopSource, "nextTurn")
     .mockImplementation(() => new Promise((run) => turns.push(run)));
-  onTestFinished(() => held.mockRestore());
   processLoop.handshakes.add({ sinceMs: performance.now(), begin: () => true });
   // A ClientHello without content, to which a handshake would respond with an alert.
   const leaver = connectNet(port, host).end(Buffer.from("160301000401000000", "hex"));

@@ -116,10 +116,7 @@ test("the answer to a keep-alive ping that arrived during a pause is in time", a
 
 test("the answer to a client's keep-alive ping that arrived during a pause is in time", async () => {
   const pingHeader = frame(0x6, 0, 0, Buffer.alloc(8)).subarray(0, 9);
-  let tellAnswered = (): void => {};
-  const answered = new Promise<void>((resolve) => {
-    tellAnswered = resolve;
-  });
+  const { promise: answered, resolve: tellAnswered } = Promise.withResolvers<void>();
   const answering = createServer((socket) => {
     socket.write(frame(0x4, 0, 0));
     socket.on("error", () => {});

@@ -166,10 +166,7 @@ test("the log names the certificate and its dates", async () => {
 
 test("a refused client that ignores the alert and keeps sending is not read, and loses its connection", async () => {
   let isJudged = false;
-  let closed = (_bytesRead: number): void => {};
-  const bytesRead = new Promise<number>((resolve) => {
-    closed = resolve;
-  });
+  const { promise: bytesRead, resolve: closed } = Promise.withResolvers<number>();
   const admit = async (socket: TLSSocket): Promise<void> => {
     isJudged = true;
     socket.on("close", () => closed(socket.bytesRead));

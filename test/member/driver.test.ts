@@ -61,10 +61,7 @@ async function settle(): Promise<void> {
 
 /** Lets the failpoint sleep once, until `release` is called. */
 function holdAt(name: FailpointName): { readonly release: () => void } {
-  let release = (): void => {};
-  const over = new Promise<void>((resolve) => {
-    release = resolve;
-  });
+  const { promise: over, resolve: release } = Promise.withResolvers<void>();
   failpoints[name] = (onSleep) => {
     failpoints[name] = undefined;
     onSleep?.(over);

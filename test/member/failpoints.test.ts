@@ -76,10 +76,7 @@ test("beforeCheckpointInLeaseRenew: a keep-alive of an existing lease waits, tha
   cluster.grant(5n, 60);
   const pushed: CoreEvent[] = [];
   const router = routerOf(cluster, pushed);
-  let release = (): void => {};
-  const over = new Promise<void>((resolve) => {
-    release = resolve;
-  });
+  const { promise: over, resolve: release } = Promise.withResolvers<void>();
   failpoints.beforeCheckpointInLeaseRenew = (onSleep) => {
     onSleep?.(over);
     return undefined;

@@ -263,11 +263,10 @@ test("a watch that was admitted only after its member had caught up ends", async
   const session = connectTo(late).watch({ token: await logIn(name, late) });
   const { requests } = serverOf(late).member;
   const linearize = requests.linearize.bind(requests);
-  const granting = vi.spyOn(requests, "linearize").mockImplementationOnce((async (caller: never) => {
+  using _granting = vi.spyOn(requests, "linearize").mockImplementationOnce((async (caller: never) => {
     await admin.auth.userGrantRole(name, "app");
     return linearize(caller);
   }) as never);
-  onTestFinished(() => granting.mockRestore());
   session.create("k");
   expect((await session.take()).canceled).toBe(false);
   await admin.auth.userDelete(name);

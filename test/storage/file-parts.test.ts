@@ -88,8 +88,7 @@ describe("a log", () => {
     const log = await open();
     await append(log, ...texts);
     await log.append(long);
-    const read: Uint8Array[] = [];
-    for await (const part of log.parts()) read.push(part);
+    const read = await Array.fromAsync(log.parts());
     expect(read.slice(0, texts.length).map(String)).toEqual(texts);
     expect(Buffer.concat(read.slice(texts.length)).equals(Buffer.concat(long))).toBe(true);
   });

@@ -118,8 +118,7 @@ class CopiedBackups {
   }
 
   async take(): Promise<{ readonly head: StandbyTakeHead; readonly site: LogPosition }> {
-    const answers: StandbyTakeResponse[] = [];
-    for await (const answer of this.source.take()) answers.push(answer);
+    const answers = await Array.fromAsync(this.source.take());
     const head = answers[0]!.head!;
     expect(answers.at(-1)!.isLast).toBe(true);
     const site = { index: Number(head.index), term: Number(head.term), timeMs: Number(head.timeMs) };

@@ -54,12 +54,11 @@ test("it refuses to follow while the directory has only the backups of the lost 
 longTest("the command waits for the check of a large snapshot, unless it is given a timeout", async () => {
   const { typeFollow } = await failback(() => ({}));
   let endCheck!: (id: undefined) => void;
-  const check = vi.spyOn(DirectorySource.prototype, "newestTimelineId").mockReturnValue(
+  using check = vi.spyOn(DirectorySource.prototype, "newestTimelineId").mockReturnValue(
     new Promise((resolve) => {
       endCheck = resolve;
     }),
   );
-  onTestFinished(() => check.mockRestore());
   const patient = typeFollow();
   await expect.poll(() => check).toHaveBeenCalled();
   // This one has begun later, and has the default value.

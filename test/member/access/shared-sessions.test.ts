@@ -124,11 +124,10 @@ test("a member that restarts causes no warning, and one that stays away shows in
 
 test("a member without readers keeps taking logins, also where no other member shares tokens", async () => {
   const own = withUsers();
-  const linearize = vi.spyOn(requests, "linearize").mockImplementation(() => {
+  using linearize = vi.spyOn(requests, "linearize").mockImplementation(() => {
     own.sessions.noteCaughtUp();
     return Promise.resolve() as never;
   });
-  onTestFinished(() => linearize.mockRestore());
   const { tickAt, tokens } = start(own, () => Promise.reject(storeError("NotCapable")));
   own.sessions.tick(own.sessions.ttlMs);
   await tickAt(0);
@@ -235,10 +234,9 @@ test("a member catches up with an answer that knows newer users", async () => {
   other.auth.logIn("alice", "token");
   other.auth.addRole("new");
   const answer = await sessionsToShare("all", other);
-  const linearize = vi
+  using _linearize = vi
     .spyOn(requests, "linearize")
     .mockImplementationOnce((async () => own.auth.addRole("new")) as never);
-  onTestFinished(() => linearize.mockRestore());
   const { tickAt, tokens } = start(own, async () => answer);
   await tickAt(0);
   expect(tokens()).toEqual(["token"]);

@@ -44,10 +44,7 @@ test("a learner gets its vote although an earlier one is down", async () => {
 
 test("a leader with too many changes that wait looks again later", async () => {
   const { membership, decisions, plans } = setUp();
-  let end = (): void => {};
-  const first = new Promise<void>((resolve) => {
-    end = resolve;
-  });
+  const { promise: first, resolve: end } = Promise.withResolvers<void>();
   const waiting = Array.from({ length: 64 }, () => decisions.serialized(1_000, () => first));
   plans.look();
   end();

@@ -179,10 +179,7 @@ test("`etcdctl defrag` at a member that is receiving another store defragments t
     },
   });
   const { keeper } = keeperOf(storeNamed("old"));
-  let arrive = (_store: RevisionStore): void => {};
-  const arrived = new Promise<RevisionStore>((resolve) => {
-    arrive = resolve;
-  });
+  const { promise: arrived, resolve: arrive } = Promise.withResolvers<RevisionStore>();
   const received = {
     applied: { index: 9, term: 1 },
     install: () => arrived,

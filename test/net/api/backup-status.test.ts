@@ -8,8 +8,7 @@ test("each problem with backups is a trouble, and only a failed backup is an err
   const cluster = await startCluster({ clock: "virtual" });
   onTestFinished(() => cluster.stop());
   const { endpoint, server } = cluster.leader as unknown as { endpoint: string; server: RunningServer };
-  const status = vi.spyOn(server.member.parts.backups, "status");
-  onTestFinished(() => status.mockRestore());
+  using status = vi.spyOn(server.member.parts.backups, "status");
   for (const hasFailed of [false, true]) {
     status.mockReturnValue({ ageSeconds: 1, problem: "no access", hasFailed });
     const { body } = await postJson(`${endpoint}/v3/maintenance/status`, {});

@@ -57,10 +57,7 @@ test("a stream ends at the third check without a leader", () => {
 
 test("the checks stop when the last stream has ended", async () => {
   const bench = new Bench();
-  let end = (): void => {};
-  const handled = new Promise<void>((resolve) => {
-    end = resolve;
-  });
+  const { promise: handled, resolve: end } = Promise.withResolvers<void>();
   const failed = bench.loss.watch(callThat(true).call, Promise.reject(new Error("a failed handler")));
   const watched = bench.loss.watch(callThat(true).call, handled);
   await expect(failed).rejects.toThrow("a failed handler");

@@ -312,8 +312,7 @@ test.each(lists)("%s (%s) is checked again after its wait", async (method, _vari
 });
 
 test("the member tells the loop of its writes, to which long work gives way", async () => {
-  const noteWrite = vi.spyOn(processLoop, "noteWrite");
-  onTestFinished(() => noteWrite.mockRestore());
+  using noteWrite = vi.spyOn(processLoop, "noteWrite");
   await call("Put", { key });
   expect(noteWrite).toHaveBeenCalled();
 });

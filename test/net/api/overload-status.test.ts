@@ -40,8 +40,7 @@ test("only root sees the busiest users", async () => {
   for (const name of ["root", "guest"]) await auth.userAdd(name, { password: "pw" });
   await auth.userGrantRole("root", "root");
   await auth.enable();
-  const busiest = vi.spyOn(BusyNames.prototype, "busiest");
-  onTestFinished(() => busiest.mockRestore());
+  using busiest = vi.spyOn(BusyNames.prototype, "busiest");
   busiest.mockReturnValue({ prefixes: [], addresses: [], users: [{ name: "payroll", perSecond: 5 }] });
   const seenBy = async (user: string) =>
     (await cluster.client({ auth: { user, password: "pw" } }).load.member()).busyUsers;

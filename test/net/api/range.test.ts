@@ -368,10 +368,7 @@ test("a client that reads only its last stream gets it, and the others end when 
   const request = { message: range("k", "l", { serializable: true }), body: new Uint8Array() };
   const stream = (drained: () => Promise<void>) =>
     method.handle(request, patientClient, patientCall, { write: () => false, drained }, sameCaller);
-  let leave = (_error: Error): void => {};
-  const left = new Promise<void>((_resolve, reject) => {
-    leave = reject;
-  });
+  const { promise: left, reject: leave } = Promise.withResolvers<void>();
   const unread = Array.from({ length: admissionFigures.listsOfClientMax }, () => stream(() => left));
   await stream(async () => {});
   leave(new Error("gone"));

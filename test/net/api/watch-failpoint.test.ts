@@ -78,10 +78,7 @@ test("the failpoint beforeSendWatchResponse is reached only before answers with 
 });
 
 test("a sleep at beforeSendWatchResponse delays only its stream, and no event is lost", async () => {
-  let release = (): void => {};
-  const held = new Promise<void>((resolve) => {
-    release = resolve;
-  });
+  const { promise: held, resolve: release } = Promise.withResolvers<void>();
   const { bench, order, end } = await watched((onSleep) => {
     onSleep?.(held);
     return undefined;

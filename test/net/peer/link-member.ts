@@ -375,8 +375,7 @@ export class Member {
   }
 
   private async receiveSnapshot(chunks: AsyncIterable<Uint8Array>): Promise<ReceivedSnapshot> {
-    const parts: Uint8Array[] = [];
-    for await (const chunk of chunks) parts.push(chunk);
+    const parts = await Array.fromAsync(chunks);
     this.received = Buffer.concat(parts);
     return {
       applied: { index: 9, term: 2 },

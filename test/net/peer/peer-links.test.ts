@@ -604,10 +604,7 @@ describe.each<{ readonly name: string; readonly spoken: Protocol }>([
     // Raft sends nothing else to a follower until the transport has reported whether the snapshot arrived.
     test("a snapshot is reported as failed if its receiver stops in the middle", async () => {
       const [from, to] = await pair();
-      let begun = (): void => {};
-      const sending = new Promise<void>((resolve) => {
-        begun = resolve;
-      });
+      const { promise: sending, resolve: begun } = Promise.withResolvers<void>();
       const sent = from.links.sendSnapshot(
         snapshotMessage,
         storeImage(async function* () {

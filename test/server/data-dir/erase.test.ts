@@ -35,8 +35,7 @@ test.each(cases(["running"], ["stopped"]))(
     expect(hasSecret(store)).toBe(true);
 
     await using second = await restart();
-    const backup: Uint8Array[] = [];
-    for await (const { blob } of second.maintenance.snapshot()) backup.push(Buffer.from(blob));
+    const backup = await Array.fromAsync(second.maintenance.snapshot(), ({ blob }) => Buffer.from(blob));
     expect(["key/59", secret].map((text) => Buffer.concat(backup).includes(text))).toEqual([true, false]);
     if (kind === "running") await second.maintenance.defragment();
     await cluster.stop(0);

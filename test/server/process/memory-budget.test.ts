@@ -96,10 +96,7 @@ async function watchStream(onAnswer = (): void => {}) {
   const channel = await openChannel(member.endpoint);
   closers.push(() => channel.close());
   const answers: pb.WatchResponse[] = [];
-  let onEnd: (status: RpcStatus) => void = () => {};
-  const ended = new Promise<RpcStatus>((resolve) => {
-    onEnd = resolve;
-  });
+  const { promise: ended, resolve: onEnd } = Promise.withResolvers<RpcStatus>();
   const onMessage = (bytes: Uint8Array): void => {
     answers.push(pb.WatchResponse.decode(bytes));
     onAnswer();

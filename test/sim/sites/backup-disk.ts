@@ -60,8 +60,7 @@ export function simulatedBackupDisk(files: BackupFileMap, sleep: (us: number) =>
         return new Uint8Array();
       }),
     replace: async (path, content) => {
-      const chunks: Uint8Array[] = [];
-      for await (const chunk of content) chunks.push(Uint8Array.from(chunk));
+      const chunks = await Array.fromAsync(content, (chunk) => Uint8Array.from(chunk));
       await write(path, () => concatBytes(chunks));
       files.delete(path + unfinishedEnding);
     },

@@ -21,8 +21,7 @@ const segmentBytes = 65_536;
 
 /** Errors: QuorateClientError. */
 export async function saveSnapshot({ maintenance }: QuorateClient): Promise<FileBytes> {
-  const blobs: Uint8Array[] = [];
-  for await (const { blob } of maintenance.snapshot({ timeoutMs })) blobs.push(blob);
+  const blobs = await Array.fromAsync(maintenance.snapshot({ timeoutMs }), ({ blob }) => blob);
   return fileBytes(concatBytes(blobs).subarray(0, -sha256Bytes));
 }
 

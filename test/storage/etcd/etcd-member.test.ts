@@ -100,8 +100,7 @@ describe.concurrent("a snapshot between members of both kinds", () => {
       await snapshot.install();
       const store = await openIn(directory);
       const view = await store.openView();
-      const chunks: Uint8Array[] = [];
-      for await (const chunk of (await openEtcdSnapshot(message, view)).chunks()) chunks.push(chunk);
+      const chunks = await Array.fromAsync((await openEtcdSnapshot(message, view)).chunks());
       const [, ...pages] = chunks;
       const written = Buffer.concat(pages);
       expect(readDatabase(written)).toEqual(readDatabase(database));

@@ -96,8 +96,7 @@ test("a store restored from a snapshot has the same content", async () => {
       const revision = await fill(store, writes, leases);
       const view = await store.openView();
       const snapshot = await openSnapshot(view);
-      const chunks: Uint8Array[] = [];
-      for await (const chunk of snapshot.chunks()) chunks.push(chunk);
+      const chunks = await Array.fromAsync(snapshot.chunks());
       await view.close();
       const file = Buffer.concat(chunks);
       expect(file.length).toBe(snapshot.sizeBytes + sha256Bytes);
@@ -143,8 +142,7 @@ test("roles beyond their share do not wait in memory, and are saved as they were
   const snapshot = await openSnapshot(view);
   // The second role, and a kilobyte for the other records and their order.
   expect(Math.floor(snapshot.sortedBytes / 1_000)).toBe(101);
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of snapshot.chunks()) chunks.push(chunk);
+  const chunks = await Array.fromAsync(snapshot.chunks());
   await view.close();
   await restoreStore(fileBytes(Buffer.concat(chunks)), restored, [member]);
   const found = [...restored.listState(authRecords.roles)].map(([, value]) => bytesToLatin1(value));

@@ -173,10 +173,7 @@ describe("a scan", () => {
     Object.assign(limits, { readsAtOnceMax: 2 });
     const { store, blockDisk, reads } = await coldStore();
     const { read } = blockDisk;
-    let resume = (): void => {};
-    const stall = new Promise<void>((resolve) => {
-      resume = resolve;
-    });
+    const { promise: stall, resolve: resume } = Promise.withResolvers<void>();
     let begun = 0;
     blockDisk.read = (...args) => {
       begun++;

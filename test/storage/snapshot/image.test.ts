@@ -17,8 +17,7 @@ import { storePath } from "../store-path.js";
 
 async function imageOf(store: LevelRevisionStore): Promise<Buffer> {
   const snapshot = await store.openSnapshot();
-  const parts: Uint8Array[] = [];
-  for await (const chunk of snapshot.chunks()) parts.push(chunk);
+  const parts = await Array.fromAsync(snapshot.chunks());
   await snapshot.close();
   const whole = Buffer.concat(parts);
   expect(snapshot.sizeBytes).toBe(whole.length);
@@ -108,8 +107,7 @@ describe("a snapshot", () => {
     const store = await sender(3_000);
     const snapshot = await store.openSnapshot();
     const estimate = snapshot.sizeBytes;
-    const sizes: number[] = [];
-    for await (const chunk of snapshot.chunks()) sizes.push(chunk.length);
+    const sizes = await Array.fromAsync(snapshot.chunks(), (chunk) => chunk.length);
     expect(Math.max(...sizes)).toBe(limits.snapshotChunkBytes);
     expect(Math.abs(snapshot.sizeBytes - estimate)).toBeLessThan(estimate / 50);
     await snapshot.close();

@@ -157,8 +157,7 @@ export class ArchivedMember implements ArchivedLog {
       this.label,
     );
     const snapshot = await openSnapshot(view);
-    const chunks: Uint8Array[] = [];
-    for await (const chunk of snapshot.chunks()) chunks.push(chunk);
+    const chunks = await Array.fromAsync(snapshot.chunks());
     await view.close();
     await writeFile(join(this.directory, `${name}.db`), Buffer.concat(chunks));
   }

@@ -29,8 +29,7 @@ test("apply saves a version before a host gets it, and says why the journal of a
     }
     return [...report].map((line) => line.join(" ")).join("\n");
   };
-  const open = vi.spyOn(Session, "open").mockResolvedValue({ request } as Session);
-  onTestFinished(() => open.mockRestore());
+  using _open = vi.spyOn(Session, "open").mockResolvedValue({ request } as Session);
   const { text } = await setup(["apply", `--package=${join(parent, "new.deb")}`]);
   expect(text).toContain("Its log ends with:\nits journal cannot be read: No journal files were found.\n");
   expect([starts, JSON.parse(read("setup.json")).new]).toEqual([[true], undefined]);

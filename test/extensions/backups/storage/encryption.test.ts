@@ -97,8 +97,7 @@ describe("the codec", () => {
 
   test("keeps no copy of a chunk that passes between two jobs, and refuses to pass it twice", async () => {
     const identities = await readIdentities(first.identityFile);
-    const chunks: Uint8Array[] = [];
-    for await (const chunk of encrypt([Buffer.from("text")], recipients)) chunks.push(chunk);
+    const chunks = await Array.fromAsync(encrypt([Buffer.from("text")], recipients));
     expect(String(await buffer(decrypt(chunks, identities, "object")))).toBe("text");
     expect(chunks.filter(({ length }) => length > 0)).toEqual([]);
     await expect(buffer(encrypt(chunks, recipients))).rejects.toThrow("a received chunk is passed on once");

@@ -16,8 +16,7 @@ const { budget } = memoryOfProcess();
 test("a long body is refused although its connection held nothing before; short ones and deletes are served", async () => {
   const server = await startServer();
   onTestFinished(() => server.stop());
-  const full = vi.spyOn(budget, "pressure", "get").mockReturnValue(Pressure.Full);
-  onTestFinished(() => full.mockRestore());
+  using full = vi.spyOn(budget, "pressure", "get").mockReturnValue(Pressure.Full);
   const post = async (path: string, keyBytes: number): Promise<number> => {
     const body = JSON.stringify({ key: btoa("k".repeat(keyBytes)) });
     const response = await fetch(`${server.endpoint}/v3/kv/${path}`, { method: "POST", body });

@@ -77,9 +77,7 @@ const keepAlive: RpcMethod = {
 };
 
 async function linesOf(response: IncomingMessage): Promise<readonly unknown[]> {
-  const lines: unknown[] = [];
-  for await (const line of jsonLines(response)) lines.push(line);
-  return lines;
+  return Array.fromAsync(jsonLines(response));
 }
 
 describe("gateway", () => {
@@ -99,8 +97,7 @@ describe("gateway", () => {
     // The first call loads the conversion.
     await postJson(`${url}/kv/put`, {});
     onTestFinished(processLoop.samples.watch());
-    const now = vi.spyOn(performance, "now").mockReturnValue(performance.now() + 3 * sharedIntervalMs);
-    onTestFinished(() => now.mockRestore());
+    using _now = vi.spyOn(performance, "now").mockReturnValue(performance.now() + 3 * sharedIntervalMs);
     const socket = connect(Number(new URL(url).port), "127.0.0.1").resume();
     socket.write("POST /v3/kv/put HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\n{}");
     // Only a reader may start the body, so this listens without the method that would.

@@ -172,8 +172,7 @@ describe("an answer of many megabytes", () => {
   });
 
   test("does not lose its place in a stream", async () => {
-    const lines: unknown[] = [];
-    for await (const line of jsonLines(await openPost(`${url}/watch`, "{}"))) lines.push(line);
+    const lines = await Array.fromAsync(jsonLines(await openPost(`${url}/watch`, "{}")));
     expect(lines).toEqual([
       { result: { events: [{ kv: { value: value.toString("base64") } }] } },
       { result: { watch_id: "1" } },

@@ -18,10 +18,7 @@ function bodyOf(...pieces: readonly string[]): HttpRequest {
 }
 
 async function idsOf(...pieces: readonly string[]): Promise<readonly bigint[]> {
-  const found: bigint[] = [];
-  for await (const bytes of readRequests(bodyOf(...pieces), type, textBytesMax))
-    found.push(LeaseKeepAliveRequest.decode(bytes).ID);
-  return found;
+  return Array.fromAsync(readRequests(bodyOf(...pieces), type, textBytesMax), (bytes) => LeaseKeepAliveRequest.decode(bytes).ID);
 }
 
 describe("the requests of a body", () => {

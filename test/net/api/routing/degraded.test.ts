@@ -83,8 +83,7 @@ describe("a member that reaches a healthy one", () => {
 
   test("forwards on a connection that takes turns at the target, so that a flood cannot hold up Raft there", async () => {
     const { lag, call } = await start();
-    const take = vi.spyOn(ReadTurns.prototype, "take");
-    onTestFinished(() => take.mockRestore());
+    using take = vi.spyOn(ReadTurns.prototype, "take");
     const takingTurns = () =>
       new Set((take.mock.contexts as ReadTurns[]).filter((reads) => reads.isTimeLimited)).size;
     await call(putPath, putOf("a"));
