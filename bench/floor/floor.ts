@@ -10,7 +10,7 @@
 import { constants, openSync, readFileSync, write, writeFileSync } from "node:fs";
 import * as net from "node:net";
 import * as tls from "node:tls";
-import { frame, readFrames, serveCalls } from "./frames.js";
+import { frame, readFrames, serveCalls } from "./frames.ts";
 
 const logBytes = 16 * 2 ** 20;
 const redialMs = 20;

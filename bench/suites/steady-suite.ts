@@ -5,7 +5,6 @@ import { startAll } from "../../test/support/cleanup.js";
 import { TestProcess } from "../../test/support/processes/child-process.js";
 import { threadsCpuSeconds } from "../../test/support/processes/proc.js";
 import type { Missing } from "../../test/support/processes/server-binary.js";
-import { makeTempDir } from "../../test/support/temp-dir.js";
 import { floorLaunch } from "../floor/launch.js";
 import { startHolding, startTurns, type TurnTiming } from "../harness/generator.js";
 import { type Bench, fillAll, loadOf, startClusters } from "../harness/measure.js";
@@ -62,8 +61,7 @@ export async function measureSteadyRows(
   rows: readonly SteadyRow[],
   finished: (row: RowResult) => void,
 ): Promise<void> {
-  await using directory = await makeTempDir("bench-floor");
-  const floor = bench.options.against === undefined ? { floor: await floorLaunch(directory.path) } : {};
+  const floor = bench.options.against === undefined ? { floor: floorLaunch } : {};
   for (const row of rows)
     finished(await measureOnNewClusters(bench, { ...launches, ...(hasFloor(row) && floor) }, row));
 }

@@ -116,7 +116,7 @@ describe("the floor", () => {
   test("answers a put at each member, but only when a majority has it", async () => {
     await using directory = await makeTempDir("floor");
     const settings = { members: 3, security: "mutual-tls", under: directory.path } as const;
-    await using cluster = await startBenchCluster("floor", await floorLaunch(directory.path), settings);
+    await using cluster = await startBenchCluster("floor", floorLaunch, settings);
     const { processes } = cluster;
     for (const at of processes.plans.keys()) {
       await using client = processes.connectTo(at);
@@ -140,7 +140,7 @@ test("a host without a slow disk gives the reason", async () => {
 longTest("the generator sends each turn's share of the rate, and counts none of the warm-up", async () => {
   await using directory = await makeTempDir("turns");
   const settings = { members: 3, under: directory.path };
-  await using cluster = await startBenchCluster("floor", await floorLaunch(directory.path), settings);
+  await using cluster = await startBenchCluster("floor", floorLaunch, settings);
   const load = loadOf(parseOptions([], directory.path), { connections: 3, rate: 50 });
   await using turns = await startTurns(await buildGenerator(), cluster.endpoints, load, {
     turnMs: 200,
