@@ -112,12 +112,8 @@ async function withServer<Result>(
   if (bug === undefined) return use(released);
   const known = serverBugs.find((name) => name === bug);
   if (known === undefined) throw new Error(`no bug ${bug}; known are ${serverBugs.join(", ")}`);
-  const planted = await buildPlanted(released);
-  try {
-    return await use(await planted.server(known));
-  } finally {
-    await planted.remove();
-  }
+  await using planted = await buildPlanted(released);
+  return await use(await planted.server(known));
 }
 
 function positive(what: string, text: string | undefined): number | undefined {

@@ -1,6 +1,6 @@
 /** Measures one run of a load, and alternates such runs between the servers. */
 import { setTimeout as delay } from "node:timers/promises";
-import { Cleanup } from "../../test/support/cleanup.js";
+import { handTo } from "../../test/support/cleanup.js";
 import { cpuSeconds, writtenBytes } from "../../test/support/processes/proc.js";
 import { percentile } from "../../test/support/statistics.js";
 import type { BenchOptions } from "../options.js";
@@ -184,10 +184,10 @@ export async function startClusters(
   members: number,
   settings: ClusterSettings = {},
 ): Promise<Clusters & AsyncDisposable> {
-  await using cleanup = new Cleanup();
+  await using cleanup = new AsyncDisposableStack();
   const options = { ...settings, members, under: bench.options.directory };
   const clusters: BenchCluster[] = [];
   for (const [side, launch] of Object.entries(launches) as [Side, Launch][])
     clusters.push(cleanup.use(await startBenchCluster(side, launch, options)));
-  return cleanup.handTo(clusters);
+  return handTo(cleanup, clusters);
 }

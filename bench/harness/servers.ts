@@ -4,7 +4,7 @@ import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { connect } from "../../src/client/index.js";
-import { Cleanup, deferred } from "../../test/support/cleanup.js";
+import { deferred, handTo } from "../../test/support/cleanup.js";
 import { freePorts } from "../../test/support/network/ports.js";
 import { advertisedPeerUrl, clientEndpoint } from "../../test/support/processes/cluster.js";
 import { residentBytes, threadsCpuSeconds } from "../../test/support/processes/proc.js";
@@ -79,7 +79,7 @@ export async function startBenchCluster(
 ): Promise<BenchCluster> {
   const { security, linkDelayMs, extraArgs = [], disk } = options;
   const directory = await makeTempDir(`bench-${side}`, options.under);
-  await using cleanup = new Cleanup();
+  await using cleanup = new AsyncDisposableStack();
   const processes = await ProcessCluster.launch(binary, {
     count: options.members,
     extraArgs,
@@ -96,7 +96,7 @@ export async function startBenchCluster(
   });
   cleanup.use(processes);
   const endpoints = await (side === "floor" ? floorEndpoints : healthyEndpoints)(processes);
-  return cleanup.handTo({ side, binary, processes, endpoints });
+  return handTo(cleanup, { side, binary, processes, endpoints });
 }
 
 async function healthyEndpoints(processes: ProcessCluster): Promise<readonly string[]> {

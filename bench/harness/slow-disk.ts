@@ -52,16 +52,12 @@ export async function mountSlowDisk(
 async function fastestSyncMs(path: string): Promise<number> {
   const timesMs: number[] = [];
   for (const flag of [0, constants.O_DSYNC]) {
-    const file = await open(path, constants.O_CREAT | constants.O_WRONLY | flag);
-    try {
-      for (let done = 0; done < probes; done++) {
-        const startedMs = performance.now();
-        await file.write("probe", 0);
-        if (flag === 0) await file.datasync();
-        timesMs.push(performance.now() - startedMs);
-      }
-    } finally {
-      await file.close();
+    await using file = await open(path, constants.O_CREAT | constants.O_WRONLY | flag);
+    for (let done = 0; done < probes; done++) {
+      const startedMs = performance.now();
+      await file.write("probe", 0);
+      if (flag === 0) await file.datasync();
+      timesMs.push(performance.now() - startedMs);
     }
   }
   return Math.min(...timesMs);

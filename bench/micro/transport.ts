@@ -7,6 +7,7 @@
  */
 import { type ChildProcess, fork } from "node:child_process";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { Server, ServerCredentials, type ServerUnaryCall, type sendUnaryData } from "@grpc/grpc-js";
 import { silentLogger } from "../../src/base/logger.js";
 import { connectGrpc, type GrpcChannel } from "../../src/http2/client/client.js";
@@ -66,11 +67,7 @@ function serveGrpcJs(): Promise<number> {
     { Range: { path, requestStream: false, responseStream: false, ...codecs } },
     { Range: (_call: ServerUnaryCall<Buffer, Buffer>, done: sendUnaryData<Buffer>) => done(null, empty) },
   );
-  return new Promise((resolve, reject) =>
-    server.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, port) =>
-      error === null ? resolve(port) : reject(error),
-    ),
-  );
+  return promisify(server.bindAsync).call(server, "127.0.0.1:0", ServerCredentials.createInsecure());
 }
 
 /** In the child process: serves, and answers each message of the parent with the CPU time used so far. */

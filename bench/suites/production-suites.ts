@@ -65,21 +65,17 @@ async function leaderlessMs(cluster: BenchCluster, signal: LeaderlessRow["signal
     succeededAt = now;
   };
   let turn = 0;
-  const timer = setInterval(() => {
+  using timer = setInterval(() => {
     // Puts fail while there is no leader.
     followers[turn++ % followers.length]!.kv.put("/bench/leaderless", "").then(succeeded, () => {});
   }, putEveryMs);
-  try {
-    await delay(beforeSignalMs);
-    longestMs = 0;
-    return await withoutLeader(cluster, signal, async () => {
-      await delay(observedMs);
-      clearInterval(timer);
-      // Counts the time until now if no put has succeeded since.
-      succeeded();
-      return longestMs;
-    });
-  } finally {
+  await delay(beforeSignalMs);
+  longestMs = 0;
+  return await withoutLeader(cluster, signal, async () => {
+    await delay(observedMs);
     clearInterval(timer);
-  }
+    // Counts the time until now if no put has succeeded since.
+    succeeded();
+    return longestMs;
+  });
 }

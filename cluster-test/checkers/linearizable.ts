@@ -147,11 +147,7 @@ function claimUnknown(
     const { action, answer } = operation;
     if (answer !== undefined) continue;
     if (action.kind === "put" || action.kind === "swap") byValue.set(action.value, operation);
-    else if (action.kind === "delete") {
-      const waiting = deletes.get(action.key) ?? [];
-      waiting.push(operation);
-      deletes.set(action.key, waiting);
-    }
+    else if (action.kind === "delete") deletes.getOrInsert(action.key, []).push(operation);
   }
   let happened = 0;
   for (const { revision, key, value } of truth) {

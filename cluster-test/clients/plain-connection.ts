@@ -5,6 +5,7 @@ import type { SecureContext } from "node:tls";
 import type { MethodPath } from "../../src/gen/descriptors.js";
 import type { GrpcChannel } from "../../src/http2/client/client.js";
 import { openChannel } from "../../test/support/clients/open-channel.js";
+import { responseTo } from "../../test/support/clients/response-to.js";
 
 const host = "127.0.0.1";
 /** As in etcd's client for Go by default, no pings are sent. */
@@ -73,19 +74,12 @@ export class JsonPool {
   private readonly agent = new Agent({ keepAlive: true, maxSockets: 1_000, maxFreeSockets: 1_000 });
 
   /** Rejects with the server's message. */
-  post(target: Target, path: string, body: string, timeoutMs: number | undefined): Promise<void> {
+  async post(target: Target, path: string, body: string, timeoutMs: number | undefined): Promise<void> {
     const signal = timeoutMs === undefined ? undefined : AbortSignal.timeout(timeoutMs);
-    return new Promise((resolve, reject) => {
-      request({ host, ...target, path, method: "POST", agent: this.agent, signal }, (response) => {
-        const check = (answer: string): void => {
-          if (response.statusCode !== 200)
-            throw new Error(/"message":\s*"([^"]*)"/.exec(answer)?.[1] ?? answer);
-        };
-        text(response).then(check).then(resolve, reject);
-      })
-        .on("error", reject)
-        .end(body);
-    });
+    const sent = request({ host, ...target, path, method: "POST", agent: this.agent, signal });
+    const response = await responseTo(sent.end(body));
+    const answer = await text(response);
+    if (response.statusCode !== 200) throw new Error(/"message":\s*"([^"]*)"/.exec(answer)?.[1] ?? answer);
   }
 
   close(): void {

@@ -1,6 +1,7 @@
 /** Clients that repeat each call at other members until it is answered, and measure how long this takes. */
 import { setTimeout as delay } from "node:timers/promises";
 import { connect, type QuorateClient, QuorateClientError } from "../../src/client/index.js";
+import { deferred } from "../../test/support/cleanup.js";
 import { patienceMs, within } from "../../test/support/within.js";
 
 /** Short, so that a member that does not answer costs little time: the next attempt goes to another one. */
@@ -48,11 +49,8 @@ export class RetryingCallers {
 
   async stop(): Promise<void> {
     this.stopped = true;
-    try {
-      await this.loops;
-    } finally {
-      await Promise.all(this.clients.map((client) => client.close()));
-    }
+    await using _clients = deferred(() => Promise.all(this.clients.map((client) => client.close())));
+    await this.loops;
   }
 
   private async run(client: QuorateClient, key: string): Promise<void> {

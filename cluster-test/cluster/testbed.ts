@@ -1,7 +1,7 @@
 /** The cluster of a load scenario, of any program, with the relays, the user and the CPU limits that the scenario needs. */
 import { createSecureContext } from "node:tls";
 import { connect, type QuorateClient } from "../../src/client/index.js";
-import { Cleanup } from "../../test/support/cleanup.js";
+import { handTo } from "../../test/support/cleanup.js";
 import type { Access } from "../../test/support/clients/access.js";
 import { patienceMs } from "../../test/support/patience.js";
 import { type ClusterOptions, ProcessCluster } from "../../test/support/processes/process-cluster.js";
@@ -33,7 +33,7 @@ export class Testbed {
     binary: ServerBinary,
     { hasRelays, env = {}, user, ...options }: TestbedOptions,
   ): Promise<Testbed & AsyncDisposable> {
-    await using cleanup = new Cleanup();
+    await using cleanup = new AsyncDisposableStack();
     const limits = cleanup.use(new CpuLimits());
     const users = user && cleanup.use(await Users.prepare("simple"));
     const authArgs = user && users ? [...users.args, `--auth-token-ttl=${user.tokenSeconds}`] : [];
@@ -44,7 +44,7 @@ export class Testbed {
     cleanup.use(cluster);
     if (user) await users?.add(cluster, [user.name]);
     const access = user && users ? users.accessOf(user.name, cluster.access) : cluster.access;
-    return cleanup.handTo(new Testbed(cluster, access, links, limits));
+    return handTo(cleanup, new Testbed(cluster, access, links, limits));
   }
 
   get links(): Links {

@@ -117,11 +117,7 @@ export function seconds(run: Pick<RunTimes, "startedMs">, ms: number): string {
 }
 
 function rowsByKind(faults: readonly FaultSpan[]): readonly Row[] {
-  const kinds = new Map<string, FaultSpan[]>();
-  for (const fault of faults) {
-    const [kind = ""] = fault.what.split(" ");
-    kinds.set(kind, [...(kinds.get(kind) ?? []), fault]);
-  }
+  const kinds = Map.groupBy(faults, ({ what }) => what.split(" ")[0]!);
   return [...kinds]
     .map(([label, ofKind]) => ({ label, faults: ofKind }))
     .sort((one, other) => (one.label < other.label ? -1 : 1));

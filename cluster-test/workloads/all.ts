@@ -1,5 +1,6 @@
 /** The workloads of a mixed run. */
 import type { QuorateClient } from "../../src/client/index.js";
+import { deferred } from "../../test/support/cleanup.js";
 import { type Access, isPlain } from "../../test/support/clients/access.js";
 import { GoClients } from "../clients/go-client.js";
 import { JsonKvClient } from "../clients/json-client.js";
@@ -122,11 +123,8 @@ export class Workloads {
 
   /** Call it after `stop`. Without a client, the checkers cannot read the last state. */
   async finish(client: QuorateClient | undefined): Promise<readonly CheckedWorkload[]> {
-    try {
-      return await Promise.all(this.chapters.map((chapter) => chapter.finish(client)));
-    } finally {
-      await this.go?.stop();
-    }
+    await using _go = deferred(() => this.go?.stop());
+    return await Promise.all(this.chapters.map((chapter) => chapter.finish(client)));
   }
 }
 

@@ -4,6 +4,7 @@
  */
 import type { QuorateClient } from "../../src/client/index.js";
 import { Election, type Leadership, openSession } from "../../src/client/recipes/index.js";
+import { deferred } from "../../test/support/cleanup.js";
 import { checkHolds, type Hold } from "./locks.js";
 import { type Breach, Clients, type Timed, textOf, type Workload, withoutFaults } from "./workload.js";
 
@@ -59,15 +60,12 @@ export class Elections implements Workload {
 
   private async campaign(client: QuorateClient, name: string): Promise<void> {
     const session = await openSession(client, { ttlSeconds });
-    try {
-      const signal = AbortSignal.any([session.lost, AbortSignal.timeout(waitMs)]);
-      const election = new Election(client, `${this.prefix}leader`);
-      const leadership = await election.campaign(session, this.newValue(), { signal });
-      await this.lead(leadership, name);
-      if (Math.random() < 0.5) await leadership.resign();
-    } finally {
-      await session.close();
-    }
+    await using _session = deferred(() => session.close());
+    const signal = AbortSignal.any([session.lost, AbortSignal.timeout(waitMs)]);
+    const election = new Election(client, `${this.prefix}leader`);
+    const leadership = await election.campaign(session, this.newValue(), { signal });
+    await this.lead(leadership, name);
+    if (Math.random() < 0.5) await leadership.resign();
   }
 
   private async lead(leadership: Leadership, name: string): Promise<void> {

@@ -131,7 +131,7 @@ async function eventsBetween(
   first: number,
   last: number,
 ): Promise<readonly RecordedEvent[]> {
-  const watcher = client.watch(prefix, { prefix: true, startRevision: first });
+  await using watcher = client.watch(prefix, { prefix: true, startRevision: first });
   const events: RecordedEvent[] = [];
   const read = async (): Promise<void> => {
     for await (const answer of watcher) {
@@ -139,12 +139,8 @@ async function eventsBetween(
       if (Number(answer.header.revision) >= last) return;
     }
   };
-  try {
-    await within(patienceMs(0), `the events of revisions ${first} to ${last}`, read());
-    return events;
-  } finally {
-    watcher.close();
-  }
+  await within(patienceMs(0), `the events of revisions ${first} to ${last}`, read());
+  return events;
 }
 
 async function verifyLease(client: QuorateClient, member: string, id: bigint): Promise<void> {

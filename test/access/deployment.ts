@@ -44,7 +44,8 @@ export type Deployment = Awaited<ReturnType<typeof deploy>>;
 
 /** Makes certificates, and writes them into `directory`. */
 function issueAll(directory: string) {
-  const [clients, peers] = [makeAuthority(), makeAuthority()];
+  using clients = makeAuthority();
+  using peers = makeAuthority();
   const written = (name: string, pem: Buffer): string => {
     writeFileSync(join(directory, name), pem);
     return join(directory, name);
@@ -58,21 +59,17 @@ function issueAll(directory: string) {
     return { pem, tls, cert: written(`${++count}.crt`, cert), key: written(`${count}.key`, key) };
   };
   const onLoopback = "subjectAltName=IP:127.0.0.1";
-  try {
-    return {
-      clientCa: written("clients.crt", clients.ca),
-      peerCa: written("peers.crt", peers.ca),
-      bothCas: written("both.crt", bothCas),
-      // A server that lends its own name to a caller makes it root.
-      server: issue(clients, "root", onLoopback),
-      peer: issue(peers, "root", onLoopback),
-      nameless: issue(clients, "/O=clients"),
-      guest: issue(clients, "guest"),
-      root: issue(clients, "root"),
-    };
-  } finally {
-    for (const authority of [clients, peers]) authority.close();
-  }
+  return {
+    clientCa: written("clients.crt", clients.ca),
+    peerCa: written("peers.crt", peers.ca),
+    bothCas: written("both.crt", bothCas),
+    // A server that lends its own name to a caller makes it root.
+    server: issue(clients, "root", onLoopback),
+    peer: issue(peers, "root", onLoopback),
+    nameless: issue(clients, "/O=clients"),
+    guest: issue(clients, "guest"),
+    root: issue(clients, "root"),
+  };
 }
 
 async function urlsOf(peerScheme: string): Promise<Urls> {

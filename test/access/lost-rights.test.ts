@@ -52,9 +52,8 @@ function call(
   { token }: User,
   isNews: (bytes: Uint8Array) => boolean = () => false,
 ) {
-  let [begin, end] = [(): void => {}, (_outcome: string): void => {}];
-  const begun = new Promise<void>((resolve) => (begin = resolve));
-  const outcome = new Promise<string>((resolve) => (end = resolve));
+  const { promise: begun, resolve: begin } = Promise.withResolvers<void>();
+  const { promise: outcome, resolve: end } = Promise.withResolvers<string>();
   const stream = channel.openStream(path, token === undefined ? {} : { token }, {
     onMessage: (bytes) => (isNews(bytes) ? end(delivers) : begin()),
     onDrain: () => {},

@@ -50,36 +50,28 @@ test("etcdctl trusts the CAs in NODE_EXTRA_CA_CERTS, though its start script hid
   const credentials = ServerCredentials.createSsl(null, [
     { cert_chain: server.cert, private_key: server.key },
   ]);
-  const fake = await startFakeServer({ put: () => newMessage(PutResponse) }, credentials);
-  try {
-    const authorities = join(folder, "ca.crt");
-    writeFileSync(authorities, ca);
-    const env = { ...process.env, NODE_EXTRA_CA_CERTS: authorities };
-    const endpoint = `https://${fake.endpoint}`;
-    const args = ["put", "key", "value", `--endpoints=${endpoint}`, "--command-timeout=50s"];
-    // Without a flag for TLS, etcdctl uses it for this scheme alone.
-    expect(await promisify(execFile)(etcdctl, args, { env })).toEqual({ stdout: "OK\n", stderr: "" });
-  } finally {
-    fake.stop();
-  }
+  using fake = await startFakeServer({ put: () => newMessage(PutResponse) }, credentials);
+  const authorities = join(folder, "ca.crt");
+  writeFileSync(authorities, ca);
+  const env = { ...process.env, NODE_EXTRA_CA_CERTS: authorities };
+  const endpoint = `https://${fake.endpoint}`;
+  const args = ["put", "key", "value", `--endpoints=${endpoint}`, "--command-timeout=50s"];
+  // Without a flag for TLS, etcdctl uses it for this scheme alone.
+  expect(await promisify(execFile)(etcdctl, args, { env })).toEqual({ stdout: "OK\n", stderr: "" });
 });
 
 test("a key and a value that are not UTF-8 arrive as they were typed", async () => {
   const puts: string[] = [];
-  const fake = await startFakeServer({
+  using fake = await startFakeServer({
     put({ key, value }) {
       puts.push(Buffer.from(key).toString("latin1"), Buffer.from(value).toString("latin1"));
       return newMessage(PutResponse);
     },
   });
-  try {
-    const command = `exec "$0" put "$(printf 'caf\\351')" "$(printf '\\303\\274\\377\\357\\277\\275')" "$@"`;
-    const args = ["-c", command, etcdctl, `--endpoints=${fake.endpoint}`, "--command-timeout=50s"];
-    await promisify(execFile)("sh", args);
-    expect(puts).toEqual(["caf\xe9", "\xc3\xbc\xff\xef\xbf\xbd"]);
-  } finally {
-    fake.stop();
-  }
+  const command = `exec "$0" put "$(printf 'caf\\351')" "$(printf '\\303\\274\\377\\357\\277\\275')" "$@"`;
+  const args = ["-c", command, etcdctl, `--endpoints=${fake.endpoint}`, "--command-timeout=50s"];
+  await promisify(execFile)("sh", args);
+  expect(puts).toEqual(["caf\xe9", "\xc3\xbc\xff\xef\xbf\xbd"]);
 });
 
 test("`quorate serve`, which the start script does not know, runs the bundled server", () => {
@@ -90,14 +82,10 @@ test("`quorate serve`, which the start script does not know, runs the bundled se
 });
 
 test("a password in the environment that is not UTF-8 is refused", async () => {
-  const fake = await startFakeServer({});
-  try {
-    const command = `ETCDCTL_USER="root:$(printf 'caf\\351')" exec "$0" get a "$@"`;
-    const args = ["-c", command, etcdctl, `--endpoints=${fake.endpoint}`, "--dial-timeout=50s"];
-    await expect(promisify(execFile)("sh", args)).rejects.toThrow("string field contains invalid UTF-8");
-  } finally {
-    fake.stop();
-  }
+  using fake = await startFakeServer({});
+  const command = `ETCDCTL_USER="root:$(printf 'caf\\351')" exec "$0" get a "$@"`;
+  const args = ["-c", command, etcdctl, `--endpoints=${fake.endpoint}`, "--dial-timeout=50s"];
+  await expect(promisify(execFile)("sh", args)).rejects.toThrow("string field contains invalid UTF-8");
 });
 
 test("a member warns of arguments and variables that are not UTF-8", async () => {

@@ -4,15 +4,14 @@
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { beforeAll, describe, expect, test } from "vitest";
 import { connect } from "../../src/client/index.js";
 import { etcdctlEnvironment, etcdctlProgram, etcdVersion, startEtcd } from "../client/real-etcd.js";
 import { type Outcome, run } from "../support/fakes/fake-host.js";
-import { forAllTests } from "../support/vitest/fixtures.js";
+import { forAllTests, tempPathForTest } from "../support/vitest/fixtures.js";
 import { comparable, comparableParts, etcdctl, reason } from "./real-etcdctl.js";
 
 /** Interrupts the command after its first output. */
@@ -266,22 +265,18 @@ describe.skipIf(!comparable)(`compared with etcdctl${reason}`, () => {
   }
 
   test("a saved snapshot is complete, and only its owner can read it", async () => {
-    const directory = mkdtempSync(join(tmpdir(), "quorate-cli-"));
-    try {
-      const path = join(directory, "s.db");
-      const save = ["snapshot", "save", path, `--endpoints=${etcd.endpoint}`];
-      const { exitCode, out, error } = await run(save, { errorIsTerminal: true });
-      expect([exitCode, out.toString()]).toEqual([0, `Snapshot saved at ${path}\nServer version 3.7.0\n`]);
-      // The progress bar, and its removal.
-      expect(error.split("\r\x1b[K").slice(1, 3)).toEqual([
-        expect.stringMatching(/^\[=+ *\] \d+% {2}/),
-        expect.anything(),
-      ]);
-      expect(statSync(path).mode & 0o777).toBe(0o600);
-      expect(readFileSync(path).length % 512).toBe(32);
-    } finally {
-      rmSync(directory, { recursive: true });
-    }
+    const directory = await tempPathForTest("cli");
+    const path = join(directory, "s.db");
+    const save = ["snapshot", "save", path, `--endpoints=${etcd.endpoint}`];
+    const { exitCode, out, error } = await run(save, { errorIsTerminal: true });
+    expect([exitCode, out.toString()]).toEqual([0, `Snapshot saved at ${path}\nServer version 3.7.0\n`]);
+    // The progress bar, and its removal.
+    expect(error.split("\r\x1b[K").slice(1, 3)).toEqual([
+      expect.stringMatching(/^\[=+ *\] \d+% {2}/),
+      expect.anything(),
+    ]);
+    expect(statSync(path).mode & 0o777).toBe(0o600);
+    expect(readFileSync(path).length % 512).toBe(32);
   });
 });
 

@@ -1,7 +1,7 @@
 /** If these fail, a program works on beside the next holder of its lock, or a script takes a lost lock for a success. */
 
 import { join } from "node:path";
-import { beforeEach, expect, onTestFinished, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { execute } from "../../src/cli/execute.js";
 import { startServer } from "../../src/embedded/testing.js";
 import { startProxy } from "../client/breaking-proxy.js";
@@ -63,8 +63,7 @@ test.skipIf(process.platform !== "linux")(
 );
 
 test("holders that are cut off fail by their own clocks", async () => {
-  const proxy = await startProxy(new URL(server.endpoint).host);
-  onTestFinished(() => proxy.stop());
+  using proxy = await startProxy(new URL(server.endpoint).host);
   const at = `--endpoints=${proxy.endpoint}`;
   const all = await Promise.all([
     begin(["lock", "a", at, "--ttl=3", "--", "sh", "-c", worker, "program"]),

@@ -1,5 +1,7 @@
 /** Runs a real etcdctl, and prepares its output and ours for a comparison. */
 import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { buffer, text } from "node:stream/consumers";
 import { etcdctlEnvironment, etcdctlProgram, etcdctlVersion, etcdVersion } from "../client/real-etcd.js";
 import type { Outcome } from "../support/fakes/fake-host.js";
 import { isAtLeast } from "../support/processes/server-binary.js";
@@ -10,26 +12,16 @@ const found = `${etcdVersion ?? "no etcd"} and ${etcdctlVersion ?? "no etcdctl"}
 /** For the title of tests that are skipped. */
 export const reason = comparable ? "" : ` (skipped: needs etcd and etcdctl 3.7, here are ${found})`;
 
-export function etcdctl(
+export async function etcdctl(
   argv: readonly string[],
   stdin: string | undefined,
   environment: Readonly<Record<string, string>> = {},
 ): Promise<Outcome> {
-  return new Promise((resolve, reject) => {
-    const env = { ...etcdctlEnvironment, ...environment };
-    const child = spawn(etcdctlProgram, argv, { stdio: "pipe", env });
-    const out: Buffer[] = [];
-    let error = "";
-    child.stdout.on("data", (bytes: Buffer) => out.push(bytes));
-    child.stderr.setEncoding("utf8").on("data", (text: string) => {
-      error += text;
-    });
-    child.once("error", reject);
-    child.once("close", (exitCode) =>
-      resolve({ exitCode: exitCode ?? -1, out: withoutSecondTerm(Buffer.concat(out)), error }),
-    );
-    child.stdin.end(stdin);
-  });
+  const env = { ...etcdctlEnvironment, ...environment };
+  const child = spawn(etcdctlProgram, argv, { stdio: "pipe", env });
+  child.stdin.end(stdin);
+  const [out, error] = await Promise.all([buffer(child.stdout), text(child.stderr), once(child, "close")]);
+  return { exitCode: child.exitCode ?? -1, out: withoutSecondTerm(out), error };
 }
 
 /** Up to 3.7.1, etcdctl prints the term of `endpoint status -w fields` twice. The next release prints it once. */

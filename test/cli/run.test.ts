@@ -1,6 +1,5 @@
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { createServer } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { quorateRelease } from "../../src/base/etcd/release.js";
@@ -10,6 +9,7 @@ import { KeyValue } from "../../src/gen/kv.js";
 import { startFakeServer } from "../client/fake-server.js";
 import { run, timedOut } from "../support/fakes/fake-host.js";
 import { listenOnLoopback } from "../support/network/ports.js";
+import { tempPathForTest } from "../support/vitest/fixtures.js";
 
 /** A port on which nothing listens. Commands with bad arguments fail before they connect. */
 const dead = "--endpoints=127.0.0.1:1";
@@ -333,14 +333,10 @@ describe("without a server", () => {
   });
 
   test("a snapshot that failed leaves no file behind", async () => {
-    const directory = mkdtempSync(join(tmpdir(), "quorate-cli-"));
-    try {
-      const { exitCode, error } = await timedOut(["snapshot", "save", join(directory, "s.db"), dead]);
-      expect([exitCode, error.endsWith(`Error: ${problem}\n`)]).toEqual([5, true]);
-      expect(readdirSync(directory)).toEqual([]);
-    } finally {
-      rmSync(directory, { recursive: true });
-    }
+    const directory = await tempPathForTest("cli");
+    const { exitCode, error } = await timedOut(["snapshot", "save", join(directory, "s.db"), dead]);
+    expect([exitCode, error.endsWith(`Error: ${problem}\n`)]).toEqual([5, true]);
+    expect(readdirSync(directory)).toEqual([]);
   });
 });
 

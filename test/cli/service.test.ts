@@ -89,12 +89,12 @@ describe.skipIf(etcdVersion === undefined)(`quorate service${reason}`, () => {
   });
 
   test("register waits for a store that starts later", async () => {
-    const late = await startProxy(etcd.endpoint);
+    using late = await startProxy(etcd.endpoint);
     late.pause();
     const stop = new AbortController();
     const store = [`--endpoints=${late.endpoint}`, "--command-timeout=100ms"];
     const { promise: said, resolve: hasSaid } = Promise.withResolvers<string>();
-    const options = { interrupt: stop.signal, onError: (text: string) => hasSaid(text) };
+    const options = { interrupt: stop.signal, onError: hasSaid };
     const ended = quorate(["register", "late", "10.0.0.7:80", ...store], options);
     expect(await said).toMatch(/^Waiting for a member: /);
     late.resume();
@@ -104,7 +104,6 @@ describe.skipIf(etcdVersion === undefined)(`quorate service${reason}`, () => {
       exitCode: 0,
       error: expect.stringMatching(/^Waiting for a member: /),
     });
-    late.stop();
   });
 
   test("register ends at a signal while it waits for the store", async () => {
@@ -132,7 +131,7 @@ describe.skipIf(etcdVersion === undefined)(`quorate service${reason}`, () => {
   });
 
   test("a service is found while its command succeeds, and a command that hangs is killed", async () => {
-    const directory = await makeTempDir("check");
+    await using directory = await makeTempDir("check");
     const [healthy, pipe] = [join(directory.path, "healthy"), join(directory.path, "pipe")];
     await writeFile(healthy, "");
     execFileSync("mkfifo", [pipe]);
@@ -147,6 +146,5 @@ describe.skipIf(etcdVersion === undefined)(`quorate service${reason}`, () => {
     await hangingEnded;
     running.stop();
     expect((await running.ended).error).toContain("the check took longer than 2000 ms");
-    await directory.remove();
   });
 });

@@ -3,7 +3,7 @@ import { connect, createServer, type Socket } from "node:net";
 
 type Direction = "requests" | "answers";
 
-export interface BreakingProxy {
+export interface BreakingProxy extends Disposable {
   readonly endpoint: string;
   /** New connections go to this server, as when the address of a name changes. */
   leadTo(target: string): void;
@@ -74,6 +74,10 @@ export async function startProxy(target: string): Promise<BreakingProxy> {
     sentBytesMax = Number.POSITIVE_INFINITY;
     cut();
   };
+  const stop = (): void => {
+    cut();
+    server.close();
+  };
   const ownPort = typeof address === "object" ? address?.port : undefined;
   return {
     endpoint: `127.0.0.1:${ownPort}`,
@@ -99,9 +103,7 @@ export async function startProxy(target: string): Promise<BreakingProxy> {
     get sentBytes() {
       return sentBytes;
     },
-    stop() {
-      cut();
-      server.close();
-    },
+    stop,
+    [Symbol.dispose]: stop,
   };
 }

@@ -36,7 +36,7 @@ describe.skipIf(etcdVersion === undefined)(`JSON web tokens${reason}`, () => {
       await Promise.all([watcher.ready(), second.ready()]);
     }
     await admin.auth.roleAdd("other");
-    const { promise: again, resolve: renewed } = Promise.withResolvers<void>();
+    const { promise: again, resolve: renewed } = Promise.withResolvers<unknown>();
     await lease.stop();
     await using kept = client.leases.keepAlive(lease.id, { onRenewed: renewed });
     await again;

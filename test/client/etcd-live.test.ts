@@ -27,7 +27,7 @@ describe.skipIf(etcdVersion === undefined)("live copies of etcd", () => {
   });
 
   test("a copy goes on after a broken connection and a compaction", async () => {
-    const proxy = await startProxy(etcd.endpoint);
+    using proxy = await startProxy(etcd.endpoint);
     await using cut = connect({ endpoints: [proxy.endpoint] });
     await client.kv.put("c/a", "1");
     await client.kv.put("c/b", "1");
@@ -41,7 +41,6 @@ describe.skipIf(etcdVersion === undefined)("live copies of etcd", () => {
     await client.kv.compact(header!.revision);
     proxy.resume();
     await expect.poll(() => [...copy]).toEqual([["a", "3"]]);
-    proxy.stop();
   });
 
   test("a copy notices a store in which the same changes were made again, except for one value", async () => {

@@ -94,33 +94,28 @@ describe.skipIf(etcdVersion === undefined)(`watches and leases against a real et
   });
 
   test("no event is lost or repeated while connections keep breaking", async () => {
-    const proxy = await startProxy(etcd.endpoint);
-    const shaken = connect({ endpoints: [proxy.endpoint] });
-    try {
-      const watchers = ["cut/", "cut/1"].map((key) => shaken.watch(key, { prefix: true }));
-      await Promise.all(watchers.map((watcher) => watcher.ready()));
-      const total = 300;
-      const read = async (index: number, last: string): Promise<string[]> => {
-        const keys: string[] = [];
-        for await (const { events } of watchers[index]!) {
-          keys.push(...events.map(({ kv }) => text(kv.key)));
-          if (keys.at(-1) === last) break;
-        }
-        return keys;
-      };
-      const reads = [read(0, `cut/${total - 1}`), read(1, "cut/199")];
-      const keys = Array.from({ length: total }, (_, n) => `cut/${n}`);
-      for (const [n, key] of keys.entries()) {
-        await client.kv.put(key, "v".repeat(n * 10));
-        if (n % 10 === 0) proxy.cut();
+    using proxy = await startProxy(etcd.endpoint);
+    await using shaken = connect({ endpoints: [proxy.endpoint] });
+    const watchers = ["cut/", "cut/1"].map((key) => shaken.watch(key, { prefix: true }));
+    await Promise.all(watchers.map((watcher) => watcher.ready()));
+    const total = 300;
+    const read = async (index: number, last: string): Promise<string[]> => {
+      const keys: string[] = [];
+      for await (const { events } of watchers[index]!) {
+        keys.push(...events.map(({ kv }) => text(kv.key)));
+        if (keys.at(-1) === last) break;
       }
-      const [all, some] = await Promise.all(reads);
-      expect(all).toEqual(keys);
-      expect(some).toEqual(keys.filter((key) => /^cut\/1/.test(key)));
-    } finally {
-      await shaken.close();
-      proxy.stop();
+      return keys;
+    };
+    const reads = [read(0, `cut/${total - 1}`), read(1, "cut/199")];
+    const keys = Array.from({ length: total }, (_, n) => `cut/${n}`);
+    for (const [n, key] of keys.entries()) {
+      await client.kv.put(key, "v".repeat(n * 10));
+      if (n % 10 === 0) proxy.cut();
     }
+    const [all, some] = await Promise.all(reads);
+    expect(all).toEqual(keys);
+    expect(some).toEqual(keys.filter((key) => /^cut\/1/.test(key)));
   });
 
   test("a lease: attached keys, remaining time, one renewal, list, revoke", async () => {

@@ -117,15 +117,10 @@ describe.skipIf(etcdVersion === undefined)(`against a real etcd${reason}`, () =>
   );
 
   test("a write to a stopped server fails with Unavailable; reads move to another server", async () => {
-    const other = await startEtcd();
-    const both = connect({ endpoints: [other.endpoint, etcd.endpoint] });
-    try {
-      await both.kv.put("k", "v");
-      await other.stop();
-      expect((await both.kv.get("nothing")).kvs).toEqual([]);
-    } finally {
-      await both.close();
-      await other.stop();
-    }
+    await using other = await startEtcd();
+    await using both = connect({ endpoints: [other.endpoint, etcd.endpoint] });
+    await both.kv.put("k", "v");
+    await other.stop();
+    expect((await both.kv.get("nothing")).kvs).toEqual([]);
   });
 });

@@ -6,11 +6,7 @@ import { etcdVersion, startEtcd } from "./real-etcd.js";
 const reason = etcdVersion === undefined ? " (skipped: no etcd here)" : "";
 
 test.skipIf(etcdVersion === undefined)(`each call gives the same with both packages${reason}`, async () => {
-  const etcd = await startEtcd();
-  try {
-    const expected = await run(etcd.endpoint, packages.original);
-    expect(await run(etcd.endpoint, packages.ours)).toEqual(expected);
-  } finally {
-    await etcd.stop();
-  }
+  await using etcd = await startEtcd();
+  const expected = await run(etcd.endpoint, packages.original);
+  expect(await run(etcd.endpoint, packages.ours)).toEqual(expected);
 });

@@ -6,6 +6,7 @@ import { once } from "node:events";
 import * as original from "etcd3";
 import * as ours from "../../src/client/etcd3/index.js";
 import { connect } from "../../src/client/index.js";
+import { deferred } from "../support/cleanup.js";
 
 export const packages: Readonly<Record<"original" | "ours", typeof ours>> = {
   original: original as unknown as typeof ours,
@@ -224,11 +225,8 @@ const steps: Readonly<Record<string, Step>> = {
   },
   "a late time for a lock": async ({ client }) => {
     const lock = await client.lock("lock").acquire();
-    try {
-      return lock.ttl(5);
-    } finally {
-      await lock.release();
-    }
+    await using _lock = deferred(() => lock.release());
+    return lock.ttl(5);
   },
   "work with a lock": ({ client }) => client.lock("lock").do(() => "done"),
   "work that fails": async ({ client }) => {

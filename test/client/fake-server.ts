@@ -1,6 +1,7 @@
 /** A gRPC server with responses chosen by the test. It counts the requests. */
 
 import type { EventEmitter } from "node:events";
+import { promisify } from "node:util";
 import { type Metadata, Server, ServerCredentials, type ServiceDefinition } from "@grpc/grpc-js";
 import type { MethodPath } from "../../src/gen/descriptors.js";
 import {
@@ -35,7 +36,7 @@ export interface Answers {
   watch?(request: WatchRequest, metadata: Metadata): WatchResponse;
 }
 
-export interface FakeServer {
+export interface FakeServer extends Disposable {
   readonly endpoint: string;
   readonly asked: { put: number; range: number; rangeStream: number; authenticate: number };
   /** Number of open keep-alive streams. */
@@ -136,10 +137,7 @@ export async function startFakeServer(
       else call.emit("error", end);
     },
   });
-  const boundPort = await new Promise<number>((resolve, reject) => {
-    server.bindAsync(`127.0.0.1:${port}`, credentials, (error, bound) =>
-      error === null ? resolve(bound) : reject(error),
-    );
-  });
-  return { endpoint: `127.0.0.1:${boundPort}`, asked, open, stop: () => server.forceShutdown() };
+  const boundPort = await promisify(server.bindAsync).call(server, `127.0.0.1:${port}`, credentials);
+  const stop = () => server.forceShutdown();
+  return { endpoint: `127.0.0.1:${boundPort}`, asked, open, stop, [Symbol.dispose]: stop };
 }

@@ -2,12 +2,10 @@
  * Starts a real etcd with one member. It is the release that `test/support/tools/etcd` pins if Go is available to
  * build it, else the one in PATH. Tests that need it are skipped if there is neither.
  */
-import { type ChildProcess, spawn } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { freePorts } from "../support/network/ports.js";
+import { TestProcess } from "../support/processes/child-process.js";
 import { findProgram, programVersion, versionOf } from "../support/processes/server-binary.js";
+import { makeTempDir } from "../support/temp-dir.js";
 import { goTool } from "../support/tools/go-tools.js";
 
 const hasGo = findProgram("go") !== undefined;
@@ -30,69 +28,46 @@ export interface RealEtcd {
 }
 
 /** Resolves when etcd serves requests. `flags` are added to its command line. */
-export async function startEtcd(flags: readonly string[] = []): Promise<RealEtcd> {
-  const directory = mkdtempSync(join(tmpdir(), "quorate-real-etcd-"));
+export async function startEtcd(flags: readonly string[] = []): Promise<RealEtcd & AsyncDisposable> {
+  await using cleanup = new AsyncDisposableStack();
+  const directory = cleanup.use(await makeTempDir("real-etcd"));
   const [clientPort, peerPort] = await freePorts(2);
   const endpoint = `127.0.0.1:${clientPort}`;
   const clientUrl = `http://${endpoint}`;
   const peerUrl = `http://127.0.0.1:${peerPort}`;
-  const child = spawn(
-    etcdProgram,
-    [
-      `--data-dir=${directory}`,
-      `--listen-client-urls=${clientUrl}`,
-      `--advertise-client-urls=${clientUrl}`,
-      `--listen-peer-urls=${peerUrl}`,
-      `--initial-advertise-peer-urls=${peerUrl}`,
-      `--initial-cluster=default=${peerUrl}`,
-      // Passwords of tests need no strong hash. With the default, a login takes 0.1 s of CPU time.
-      "--bcrypt-cost=4",
-      ...flags,
-    ],
-    { stdio: ["ignore", "ignore", "pipe"] },
-  );
-  const exited = new Promise<void>((resolve) => child.once("exit", () => resolve()));
-  const stop = async (): Promise<void> => {
-    child.kill("SIGKILL");
-    await exited;
-    rmSync(directory, { recursive: true, force: true });
-  };
-  try {
-    await hasLogged(child, /ready to serve/);
-  } catch (error) {
-    await stop();
-    throw error;
-  }
-  return { endpoint, stop };
+  const args = [
+    `--data-dir=${directory.path}`,
+    `--listen-client-urls=${clientUrl}`,
+    `--advertise-client-urls=${clientUrl}`,
+    `--listen-peer-urls=${peerUrl}`,
+    `--initial-advertise-peer-urls=${peerUrl}`,
+    `--initial-cluster=default=${peerUrl}`,
+    // Passwords of tests need no strong hash. With the default, a login takes 0.1 s of CPU time.
+    "--bcrypt-cost=4",
+    ...flags,
+  ];
+  return await started(endpoint, args, "ready to serve", cleanup);
 }
 
 /** Starts etcd's grpc-proxy for the member at `endpoint`. */
-export async function startEtcdProxy(endpoint: string): Promise<RealEtcd> {
+export async function startEtcdProxy(endpoint: string): Promise<RealEtcd & AsyncDisposable> {
+  await using cleanup = new AsyncDisposableStack();
   const [port] = await freePorts(1);
   const own = `127.0.0.1:${port}`;
   const args = ["grpc-proxy", "start", `--endpoints=${endpoint}`, `--listen-addr=${own}`];
-  const child = spawn(etcdProgram, args, { stdio: ["ignore", "ignore", "pipe"] });
-  const exited = new Promise<void>((resolve) => child.once("exit", () => resolve()));
-  await hasLogged(child, /started gRPC proxy/);
-  return {
-    endpoint: own,
-    stop() {
-      child.kill("SIGKILL");
-      return exited;
-    },
-  };
+  return await started(own, args, "started gRPC proxy", cleanup);
 }
 
-function hasLogged(child: ChildProcess, pattern: RegExp): Promise<void> {
-  return new Promise((resolve, reject) => {
-    let logged = "";
-    child.once("error", reject);
-    child.once("exit", () => reject(new Error(`etcd ended early:\n${logged}`)));
-    child.stderr!.setEncoding("utf8");
-    child.stderr!.on("data", (text: string) => {
-      // Keep only the start of the log, which shows why etcd did not start.
-      logged = (logged + text).slice(-8_000);
-      if (pattern.test(logged)) resolve();
-    });
-  });
+/** Resolves when etcd has logged `ready`. What `cleanup` holds ends after the process. */
+async function started(
+  endpoint: string,
+  args: readonly string[],
+  ready: string,
+  cleanup: AsyncDisposableStack,
+): Promise<RealEtcd & AsyncDisposable> {
+  const { stderr } = cleanup.use(new TestProcess(etcdProgram, args));
+  await stderr.waitFor(ready, (line) => line.includes(ready));
+  const parts = cleanup.move();
+  const stop = () => parts.disposeAsync();
+  return { endpoint, stop, [Symbol.asyncDispose]: stop };
 }

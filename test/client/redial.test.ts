@@ -28,8 +28,7 @@ test.each([
   ["the first two backends are gone", 2],
   ["the link is slow", 0],
 ])("a call succeeds, and one socket stays, if %s", async (_, answering) => {
-  const server = await startFakeServer({ range: () => newMessage(RangeResponse, { count: 1n }) });
-  onTestFinished(() => server.stop());
+  using server = await startFakeServer({ range: () => newMessage(RangeResponse, { count: 1n }) });
   await using client = connect({ endpoints: [server.endpoint] });
   const read = client.kv.get("key", { timeoutMs: 60_000 });
   await expect.poll(stillOpen, { timeout: 9_000 }).toEqual(expect.arrayContaining([0, 1, 2]));

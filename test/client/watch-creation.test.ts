@@ -73,20 +73,14 @@ test("behind a proxy that answers in any order, each watch gets its own events o
 });
 
 test.skipIf(etcdVersion === undefined)("behind etcd's own grpc-proxy too", async () => {
-  const etcd = await startEtcd();
-  const proxy = await startEtcdProxy(etcd.endpoint);
-  const client = connect({ endpoints: [proxy.endpoint] });
-  try {
-    const keys = Array.from({ length: 200 }, (_, at) => `key${at}`);
-    const watchers = keys.map((key) => client.watch(key));
-    const refused = client.watch("key", { startRevision: -1 });
-    await expect(refused.ready()).rejects.toThrow("required revision has been compacted");
-    await Promise.all(watchers.map((watcher) => watcher.ready()));
-    await Promise.all(keys.map((key) => client.kv.put(key, "")));
-    expect(await Promise.all(watchers.map(firstKeyOf))).toEqual(keys);
-  } finally {
-    await client.close();
-    await proxy.stop();
-    await etcd.stop();
-  }
+  await using etcd = await startEtcd();
+  await using proxy = await startEtcdProxy(etcd.endpoint);
+  await using client = connect({ endpoints: [proxy.endpoint] });
+  const keys = Array.from({ length: 200 }, (_, at) => `key${at}`);
+  const watchers = keys.map((key) => client.watch(key));
+  const refused = client.watch("key", { startRevision: -1 });
+  await expect(refused.ready()).rejects.toThrow("required revision has been compacted");
+  await Promise.all(watchers.map((watcher) => watcher.ready()));
+  await Promise.all(keys.map((key) => client.kv.put(key, "")));
+  expect(await Promise.all(watchers.map(firstKeyOf))).toEqual(keys);
 });

@@ -1,7 +1,7 @@
 /** Running members and `quorate why`. If this fails, a cluster stops one day without a warning, or `why` blames the network. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import { connect } from "../../src/client/index.js";
 import { startServer } from "../../src/embedded/testing.js";
 import { renewalMsMax } from "../../src/server/tls/certificate-files.js";

@@ -25,14 +25,13 @@ test("a server is emptied between two tests, and its clients go on", async () =>
 });
 
 test("the data lies in a directory of its own, which is removed; a given one is kept", async () => {
-  const directory = await makeTempDir("embedded");
+  await using directory = await makeTempDir("embedded");
   const dataDir = `${directory.path}/data`;
   await (await startServer({ dataDir })).stop();
   expect(existsSync(dataDir)).toBe(true);
   await using server = await startServer({ dataDir });
   const { members } = await server.client().cluster.memberList();
   expect(members.map(({ name, clientURLs }) => [name, clientURLs])).toEqual([["test", [server.endpoint]]]);
-  await directory.remove();
 });
 
 test("a server with a port of its own advertises it", async () => {

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { connect, type QuorateClient } from "../../src/client/index.js";
 import { AlarmType } from "../../src/gen/etcdserver.js";
+import { deferred } from "../support/cleanup.js";
 import { advised, whyAt } from "../support/manual/advice.js";
 import { patienceMs } from "../support/patience.js";
 import { runToEnd } from "../support/processes/child-process.js";
@@ -61,75 +62,72 @@ test("the wrong member is named, also while it leads, and all work again when it
     started.push(running);
     return running;
   };
-  try {
-    const first = initialMembers.map((member) => start(member, initialMembers));
-    await Promise.all(first.map((member) => member.healthy()));
-    await using client = connect({ endpoints: [good, other].map(clientEndpoint) });
-    for (const key of ["a", "b", "c"]) await client.kv.put(key, "1");
-    const { members } = await client.cluster.memberList();
-    const idOf = ({ name }: MemberPlan): bigint => members.find((member) => member.name === name)!.ID;
-    const badId = idOf(bad);
-    const lead = async (next: MemberPlan): Promise<void> => {
-      const { leader } = await client.maintenance.status();
-      if (leader === idOf(next)) return;
-      const now = initialMembers.find((member) => idOf(member) === leader)!;
-      await using atLeader = connect({ endpoints: [clientEndpoint(now)] });
-      await atLeader.maintenance.moveLeader(idOf(next));
-    };
+  await using _started = deferred(() => Promise.all(started.map(({ process }) => process.kill())));
+  const first = initialMembers.map((member) => start(member, initialMembers));
+  await Promise.all(first.map((member) => member.healthy()));
+  await using client = connect({ endpoints: [good, other].map(clientEndpoint) });
+  for (const key of ["a", "b", "c"]) await client.kv.put(key, "1");
+  const { members } = await client.cluster.memberList();
+  const idOf = ({ name }: MemberPlan): bigint => members.find((member) => member.name === name)!.ID;
+  const badId = idOf(bad);
+  const lead = async (next: MemberPlan): Promise<void> => {
+    const { leader } = await client.maintenance.status();
+    if (leader === idOf(next)) return;
+    const now = initialMembers.find((member) => idOf(member) === leader)!;
+    await using atLeader = connect({ endpoints: [clientEndpoint(now)] });
+    await atLeader.maintenance.moveLeader(idOf(next));
+  };
 
-    {
-      // A snapshot flushes the store. On a busy machine the stop may not, and the log would bring the revision back.
-      await using atBad = connect({ endpoints: [clientEndpoint(bad)] });
-      for await (const { remainingBytes } of atBad.maintenance.snapshot()) if (remainingBytes === 0n) break;
-    }
-    await first[2]!.stop();
-    await loseRevision(bad, 3);
-    const refused = start(bad, initialMembers, "--feature-gates=InitialCorruptCheck=true");
-    expect(await refused.process.exited).toMatchObject({ code: 1 });
-    expect(refused.process.stderr.tail(3)).toMatch(/found data inconsistency with peers.*member repair/);
-
-    const wrong = start(bad, initialMembers, "--corrupt-check-time=500ms");
-    await wrong.healthy();
-    await lead(bad);
-    await logsAdvice(wrong, badId);
-    await expect.poll(() => corruptMembers(client)).toEqual([badId]);
-
-    await expect(client.kv.put("d", "1")).rejects.toThrow("etcdserver: corrupt cluster");
-    await expect(client.kv.delete("a")).rejects.toThrow("etcdserver: corrupt cluster");
-    expect((await client.kv.get("a")).count).toBe(1n);
-    const health = await first[0]!.get("/health");
-    expect(health.status).toBe(503);
-    expect(JSON.parse(health.body)).toMatchObject({ health: "false", reason: "ALARM CORRUPT" });
-    expect(health.body).toContain(badId.toString(16));
-    const ready = await first[0]!.get("/readyz");
-    expect(ready.body).toContain("[-]data_corruption failed: alarm activated: CORRUPT");
-    const listed = `memberID:${badId} alarm:CORRUPT`;
-    expect(etcdctl([good, other], "alarm", "list").trim()).toBe(listed);
-
-    // Now a good member leads, and compares what a compaction finds.
-    await lead(good);
-    expect(etcdctl([good, other], "alarm", "disarm").trim()).toBe(listed);
-    const { header } = await client.kv.put("d", "1");
-    await client.kv.compact(header!.revision);
-    await leaderLogged(started, "compaction hash mismatch");
-    await expect.poll(() => corruptMembers(client)).toEqual([badId]);
-
-    const { command } = await advised(() => whyAt(clientEndpoint(good)), "Rebuild it from the others");
-    // The wrong member takes the command itself. Its process goes on under another id.
-    const repaired = await runToEnd(join(repositoryRoot, "bin/etcdctl"), [
-      `--endpoints=${clientEndpoint(bad)}`,
-      ...command.slice(1),
-    ]);
-    expect(repaired.stdout + repaired.stderr).toMatch(
-      /^Member +[0-9a-f]+ added as learner to cluster.*it is rebuilt/s,
-    );
-    await wrong.healthy();
-    expect((await client.cluster.memberList()).members.map(({ ID }) => ID)).not.toContain(badId);
-    const last = await client.kv.put("e", "1");
-    await client.kv.compact(last.header!.revision);
-    await leaderLogged(started, "checked hash on whole cluster");
-    expect(await corruptMembers(client)).toEqual([]);
-  } finally {
-    await Promise.all(started.map(({ process }) => process.kill()));
+  {
+    // A snapshot flushes the store. On a busy machine the stop may not, and the log would bring the revision back.
+    await using atBad = connect({ endpoints: [clientEndpoint(bad)] });
+    for await (const { remainingBytes } of atBad.maintenance.snapshot()) if (remainingBytes === 0n) break;
   }
+  await first[2]!.stop();
+  await loseRevision(bad, 3);
+  const refused = start(bad, initialMembers, "--feature-gates=InitialCorruptCheck=true");
+  expect(await refused.process.exited).toMatchObject({ code: 1 });
+  expect(refused.process.stderr.tail(3)).toMatch(/found data inconsistency with peers.*member repair/);
+
+  const wrong = start(bad, initialMembers, "--corrupt-check-time=500ms");
+  await wrong.healthy();
+  await lead(bad);
+  await logsAdvice(wrong, badId);
+  await expect.poll(() => corruptMembers(client)).toEqual([badId]);
+
+  await expect(client.kv.put("d", "1")).rejects.toThrow("etcdserver: corrupt cluster");
+  await expect(client.kv.delete("a")).rejects.toThrow("etcdserver: corrupt cluster");
+  expect((await client.kv.get("a")).count).toBe(1n);
+  const health = await first[0]!.get("/health");
+  expect(health.status).toBe(503);
+  expect(JSON.parse(health.body)).toMatchObject({ health: "false", reason: "ALARM CORRUPT" });
+  expect(health.body).toContain(badId.toString(16));
+  const ready = await first[0]!.get("/readyz");
+  expect(ready.body).toContain("[-]data_corruption failed: alarm activated: CORRUPT");
+  const listed = `memberID:${badId} alarm:CORRUPT`;
+  expect(etcdctl([good, other], "alarm", "list").trim()).toBe(listed);
+
+  // Now a good member leads, and compares what a compaction finds.
+  await lead(good);
+  expect(etcdctl([good, other], "alarm", "disarm").trim()).toBe(listed);
+  const { header } = await client.kv.put("d", "1");
+  await client.kv.compact(header!.revision);
+  await leaderLogged(started, "compaction hash mismatch");
+  await expect.poll(() => corruptMembers(client)).toEqual([badId]);
+
+  const { command } = await advised(() => whyAt(clientEndpoint(good)), "Rebuild it from the others");
+  // The wrong member takes the command itself. Its process goes on under another id.
+  const repaired = await runToEnd(join(repositoryRoot, "bin/etcdctl"), [
+    `--endpoints=${clientEndpoint(bad)}`,
+    ...command.slice(1),
+  ]);
+  expect(repaired.stdout + repaired.stderr).toMatch(
+    /^Member +[0-9a-f]+ added as learner to cluster.*it is rebuilt/s,
+  );
+  await wrong.healthy();
+  expect((await client.cluster.memberList()).members.map(({ ID }) => ID)).not.toContain(badId);
+  const last = await client.kv.put("e", "1");
+  await client.kv.compact(last.header!.revision);
+  await leaderLogged(started, "checked hash on whole cluster");
+  expect(await corruptMembers(client)).toEqual([]);
 });

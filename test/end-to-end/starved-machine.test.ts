@@ -17,7 +17,7 @@ const electionsInCut = 10;
 
 test("five members with TLS connect and elect a leader, although each turn of their event loops takes seconds", async () => {
   let links!: Links;
-  const cluster = await ProcessCluster.start(requireOurBinary(), {
+  await using cluster = await ProcessCluster.start(requireOurBinary(), {
     count: 5,
     tls: "renewable",
     behindRelays: true,
@@ -32,33 +32,29 @@ test("five members with TLS connect and elect a leader, although each turn of th
       };
     },
   });
-  try {
-    const all = [...cluster.endpoints.keys()];
-    const logs = all.map((at) => cluster.process(at).stderr);
-    const count = ({ lines }: LineLog, text: string): number =>
-      lines.filter((line) => line.includes(text)).length;
-    // At the cut, a link may not stand yet, or a member may be between two leaders. So no number of new lines is awaited here.
-    const isAlone = (log: LineLog): boolean =>
-      count(log, "peer became active") === count(log, "peer became inactive") &&
-      count(log, "elected leader") === count(log, "lost leader");
-    const heal = links.cut(all.flatMap((at) => routesOf(cluster, at)));
-    await Promise.all(logs.map((log) => log.waitFor("losing all peers", () => isAlone(log))));
-    /** Resolves when each member has logged `more` further lines with this text. */
-    const logged = (text: string, more: number): Promise<unknown> =>
-      Promise.all(
-        logs.map((log) => {
-          const wanted = count(log, text) + more;
-          const seen = log.waitFor(text, () => count(log, text) >= wanted);
-          return within(patienceMs, text, seen);
-        }),
-      );
-    for (const at of all) cluster.signal(at, "SIGWINCH");
-    await logged("starts a new election", electionsInCut);
-    const recovered = Promise.all([logged("peer became active", 4), logged("elected leader", 1)]);
-    links.resetConnections();
-    heal();
-    await recovered;
-  } finally {
-    await cluster.destroy();
-  }
+  const all = [...cluster.endpoints.keys()];
+  const logs = all.map((at) => cluster.process(at).stderr);
+  const count = ({ lines }: LineLog, text: string): number =>
+    lines.filter((line) => line.includes(text)).length;
+  // At the cut, a link may not stand yet, or a member may be between two leaders. So no number of new lines is awaited here.
+  const isAlone = (log: LineLog): boolean =>
+    count(log, "peer became active") === count(log, "peer became inactive") &&
+    count(log, "elected leader") === count(log, "lost leader");
+  const heal = links.cut(all.flatMap((at) => routesOf(cluster, at)));
+  await Promise.all(logs.map((log) => log.waitFor("losing all peers", () => isAlone(log))));
+  /** Resolves when each member has logged `more` further lines with this text. */
+  const logged = (text: string, more: number): Promise<unknown> =>
+    Promise.all(
+      logs.map((log) => {
+        const wanted = count(log, text) + more;
+        const seen = log.waitFor(text, () => count(log, text) >= wanted);
+        return within(patienceMs, text, seen);
+      }),
+    );
+  for (const at of all) cluster.signal(at, "SIGWINCH");
+  await logged("starts a new election", electionsInCut);
+  const recovered = Promise.all([logged("peer became active", 4), logged("elected leader", 1)]);
+  links.resetConnections();
+  heal();
+  await recovered;
 });

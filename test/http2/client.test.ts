@@ -1,6 +1,7 @@
 /** The gRPC client with our server and with that of @grpc/grpc-js. The links between members depend on it. */
 import { randomBytes } from "node:crypto";
 import { createServer } from "node:net";
+import { promisify } from "node:util";
 import {
   Server,
   ServerCredentials,
@@ -13,6 +14,7 @@ import { type CallEvents, connectGrpc, type GrpcChannelSettings } from "../../sr
 import { http2Limits } from "../../src/http2/limits.js";
 import { type RpcStatus, StatusCode } from "../../src/http2/rpc.js";
 import { makeCertificates } from "../support/certificates/certificates.js";
+import { deferred } from "../support/cleanup.js";
 import {
   bidi,
   commonMethods,
@@ -45,7 +47,7 @@ function collector(onMessage: (bytes: Uint8Array) => void = () => {}) {
       onMessage(bytes);
     },
     onDrain: () => drained(),
-    onEnd: (status) => ended(status),
+    onEnd: ended,
   };
   const drain = (): Promise<void> =>
     new Promise((resolve) => {
@@ -81,10 +83,10 @@ async function grpcJsServer(): Promise<{ port: number; close: () => Promise<void
       },
     },
   );
-  const port = await new Promise<number>((resolve, reject) =>
-    server.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, bound) =>
-      error === null ? resolve(bound) : reject(error),
-    ),
+  const port = await promisify(server.bindAsync).call(
+    server,
+    "127.0.0.1:0",
+    ServerCredentials.createInsecure(),
   );
   return { port, close: async () => server.forceShutdown() };
 }
@@ -246,7 +248,7 @@ describe("links that break", () => {
 });
 
 test("a large call that is cancelled after it was sent frees its stream at the server", async () => {
-  const server = await startServer({ concurrentStreamsMax: 1 });
+  await using server = await startServer({ concurrentStreamsMax: 1 });
   const channel = await connectGrpc({ ...channelOptions, port: server.port });
   const { events, end } = collector(() => call.cancel());
   const call = channel.openStream("/test.Test/EchoStream", {}, events);
@@ -254,12 +256,11 @@ test("a large call that is cancelled after it was sent frees its stream at the s
   await end;
   expect(await channel.unary("/test.Test/Echo", Buffer.from("next"), noMetadata)).toHaveLength(4);
   channel.close();
-  await server.close();
 });
 
 test("links under TLS", async () => {
   const { ca, server: pair } = makeCertificates();
-  const server = await startServer({
+  await using server = await startServer({
     tls: { ...pair, requestCert: false, ...staticTls },
   });
   await expect(connectGrpc({ ...channelOptions, port: server.port, tls: {} })).rejects.toThrow();
@@ -267,7 +268,6 @@ test("links under TLS", async () => {
   const body = randomBytes(1_000_000);
   expect(body.equals(await channel.unary("/test.Test/Echo", body, noMetadata))).toBe(true);
   channel.close();
-  await server.close();
 });
 
 describe("the life of a server's connections", () => {
@@ -336,18 +336,14 @@ describe("the life of a server's connections", () => {
 });
 
 test("thousands of answers to calls that have timed out do not close the connection", async () => {
-  const server = await startServer({ methods: commonMethods, concurrentStreamsMax: 2 ** 16 });
+  await using server = await startServer({ methods: commonMethods, concurrentStreamsMax: 2 ** 16 });
   const channel = await connectGrpc({ ...channelOptions, port: server.port });
-  try {
-    for (let at = 0; at < 2 * http2Limits.streamResetsBurst; at++) {
-      const call = channel.openStream("/test.Test/Echo", { "grpc-timeout": "1H" }, collector().events);
-      call.write(Buffer.of(1));
-      call.end();
-      call.cancel();
-    }
-    expect([...(await channel.unary("/test.Test/Echo", Buffer.of(2), noMetadata))]).toEqual([2]);
-  } finally {
-    channel.close();
-    await server.close();
+  await using _channel = deferred(() => channel.close());
+  for (let at = 0; at < 2 * http2Limits.streamResetsBurst; at++) {
+    const call = channel.openStream("/test.Test/Echo", { "grpc-timeout": "1H" }, collector().events);
+    call.write(Buffer.of(1));
+    call.end();
+    call.cancel();
   }
+  expect([...(await channel.unary("/test.Test/Echo", Buffer.of(2), noMetadata))]).toEqual([2]);
 });

@@ -115,7 +115,7 @@ test("above the limit, a new connection closes the HTTP/1.1 connection that is i
 });
 
 test("connections that say nothing make room first, and a client that works keeps its connection", async () => {
-  const server = await startServer({ http: (_request, response) => void response.end("hello") });
+  await using server = await startServer({ http: (_request, response) => void response.end("hello") });
   const request = async (peer: RawPeer): Promise<void> => {
     const answered = once(peer.socket, "data");
     peer.send(Buffer.from("GET / HTTP/1.1\r\nHost: a\r\n\r\n"));
@@ -135,5 +135,4 @@ test("connections that say nothing make room first, and a client that works keep
   await (await RawPeer.connect(server.port)).whenClosed();
   await request(working);
   for (const peer of [working, ...silent]) peer.destroy();
-  await server.close();
 });

@@ -6,6 +6,7 @@ import { type Logger, silentLogger } from "../../src/base/logger.js";
 import { ServerSession } from "../../src/http2/server/server-session.js";
 import { singleRequest } from "../../src/http2/tls/client-tls.js";
 import { build, ext, keyPem, loopback, pem } from "../support/certificates/built-certificates.js";
+import { deferred } from "../support/cleanup.js";
 import { noDeadline, openChannel } from "../support/clients/open-channel.js";
 import { echoHttp, startServer, staticTls, type TestServer } from "../support/network/grpc-server.js";
 
@@ -29,11 +30,8 @@ afterEach(async () => {
 async function echo(isSecure: boolean): Promise<string> {
   const tls = isSecure ? { ca: pair.cert, ...pair } : undefined;
   const channel = await openChannel(`127.0.0.1:${running.port}`, { tls });
-  try {
-    return String(await channel.unary("/test.Test/Echo", Buffer.from("hello"), noDeadline));
-  } finally {
-    channel.close();
-  }
+  await using _channel = deferred(() => channel.close());
+  return String(await channel.unary("/test.Test/Echo", Buffer.from("hello"), noDeadline));
 }
 
 test.each([

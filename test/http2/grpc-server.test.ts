@@ -354,12 +354,11 @@ test("a failed assertion during decoding goes through the error mapper and is no
       throw new AssertionError("our bug");
     },
   };
-  const server = await startServer({
+  await using server = await startServer({
     methods: [broken],
     mapError: () => new RpcStatus(StatusCode.Internal, "mapped"),
   });
   const client = new GrpcJsClient(server.port);
   await expect(client.unary("Broken", Buffer.alloc(0))).rejects.toMatchObject({ details: "mapped" });
   client.close();
-  await server.close();
 });

@@ -33,11 +33,10 @@ describe("h2spec", () => {
     for (const { title, flags, summary } of runs) {
       test(`${title}, ${name}`, async () => {
         const tls = withTls ? { ...makeCertificates().server, requestCert: false, ...staticTls } : undefined;
-        const server = await startServer({ concurrentStreamsMax: 100, tls });
+        await using server = await startServer({ concurrentStreamsMax: 100, tls });
         const address = ["-h", "127.0.0.1", "-p", String(server.port), ...(withTls ? ["-t", "-k"] : [])];
         const finished = await runToEnd(program, [...address, "-o", answerTimeoutSeconds, ...flags]);
         expect(finished.stdout).toContain(summary);
-        await server.close();
       });
     }
   }

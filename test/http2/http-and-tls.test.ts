@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { type ClientHttp2Session, connect as connectHttp2, constants } from "node:http2";
 import { request as httpsRequest } from "node:https";
 import { connect, type Socket } from "node:net";
-import { text } from "node:stream/consumers";
+import { buffer, text } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
 import { ChannelCredentials } from "@grpc/grpc-js";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -12,6 +12,7 @@ import type { Logger } from "../../src/base/logger.js";
 import { silentLogger } from "../../src/base/logger.js";
 import type { HttpHandler } from "../../src/http2/server/server-contract.js";
 import { type Certificates, makeCertificates } from "../support/certificates/certificates.js";
+import { responseTo } from "../support/clients/response-to.js";
 import {
   commonMethods,
   echoHttp,
@@ -30,25 +31,14 @@ interface Http2Answer {
   readonly body: Buffer;
 }
 
-function ask(
+async function ask(
   session: ClientHttp2Session,
   headers: Record<string, string>,
   body?: Buffer,
 ): Promise<Http2Answer> {
-  return new Promise((resolve, reject) => {
-    const stream = session.request(headers);
-    const chunks: Buffer[] = [];
-    let head: Record<string, unknown> = {};
-    stream.on("response", (received) => {
-      head = received;
-    });
-    stream.on("data", (chunk: Buffer) => chunks.push(chunk));
-    stream.on("end", () =>
-      resolve({ status: Number(head[":status"]), headers: head, body: Buffer.concat(chunks) }),
-    );
-    stream.on("error", reject);
-    stream.end(body);
-  });
+  const stream = session.request(headers).end(body);
+  const [[head], received] = await Promise.all([once(stream, "response"), buffer(stream)]);
+  return { status: Number(head[":status"]), headers: head, body: received };
 }
 
 const http: HttpHandler = (request, response) => {
@@ -127,9 +117,8 @@ describe("without TLS", () => {
   });
 
   test("a GET that gets no answer does not keep the connection of a client that has left", async () => {
-    const own = await startServer({ http: () => {} });
+    await using own = await startServer({ http: () => {} });
     expect(await text(connect(own.port, "127.0.0.1").end("GET / HTTP/1.0\r\n\r\n"))).toBe("");
-    await own.close();
   });
 
   test("an HTTP/1.1 connection waits for its next request without a time limit, as in etcd", async () => {
@@ -224,18 +213,8 @@ describe("with TLS", () => {
         ...alpn,
         agent: false,
       };
-      const text = await new Promise<string>((resolve, reject) => {
-        const outgoing = httpsRequest(options, (response) => {
-          let body = "";
-          response.on("data", (chunk: Buffer) => {
-            body += chunk.toString();
-          });
-          response.on("end", () => resolve(body));
-        });
-        outgoing.on("error", reject);
-        outgoing.end();
-      });
-      expect(JSON.parse(text)).toMatchObject({ url: "/version", httpVersion: "1.1" });
+      const response = await responseTo(httpsRequest(options).end());
+      expect(JSON.parse(await text(response))).toMatchObject({ url: "/version", httpVersion: "1.1" });
     }
   });
 
@@ -259,7 +238,7 @@ describe("with TLS", () => {
   test("plain and TLS connections on one port", async () => {
     const { ca, client } = certificates;
     const tls = { ...certificates.server, ca, requestCert: true, ...staticTls };
-    const both = await startServer({ methods, http, tls: { ...tls, alsoPlain: true } });
+    await using both = await startServer({ methods, http, tls: { ...tls, alsoPlain: true } });
     const secure = ChannelCredentials.createSsl(ca, client.key, client.cert);
     for (const [credentials, name] of [
       [secure, "alice"],
@@ -278,7 +257,6 @@ describe("with TLS", () => {
       session.close();
     }
     expect((await fetch(`http://127.0.0.1:${both.port}/version`)).status).toBe(200);
-    await both.close();
   });
 
   test("on the peer port, the log names the peer endpoint", async () => {
@@ -286,11 +264,10 @@ describe("with TLS", () => {
     const log: Logger = { ...silentLogger, warn: (_caller, message) => warnings.push(message) };
     const { ca, server: pair } = certificates;
     const tls = { ca, ...pair, requestCert: true, ...staticTls };
-    const peers = await startServer({ tls, endpoint: "peer" }, log);
+    await using peers = await startServer({ tls, endpoint: "peer" }, log);
     const stranger = await RawPeer.connect(peers.port);
     stranger.send(Buffer.from("not TLS"));
     await stranger.whenClosed();
     expect(warnings).toEqual(["rejected connection on peer endpoint"]);
-    await peers.close();
   });
 });

@@ -235,7 +235,7 @@ describe("violations of flow control", () => {
   });
 
   test("data beyond a stream's window resets the stream", async () => {
-    const stuck = await startServer({
+    await using stuck = await startServer({
       methods: [
         {
           kind: "bidi",
@@ -251,7 +251,6 @@ describe("violations of flow control", () => {
     for (let i = 0; i < 80; i++) peer.send(frame(0x0, 0, 1, message(Buffer.alloc(16_000))));
     expect(await peer.resetCode(1)).toBe(FlowControlError);
     peer.destroy();
-    await stuck.close();
   });
 
   test("unread data of many streams together is bounded", async () => {

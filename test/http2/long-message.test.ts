@@ -4,6 +4,7 @@ import { nextTurn } from "../../src/base/async/next-turn.js";
 import type { Wait } from "../../src/base/async/steps.js";
 import { LongMessage } from "../../src/base/protobuf/long-message.js";
 import { collectNow } from "../../src/base/runtime/garbage-collector.js";
+import { deferred } from "../support/cleanup.js";
 import { startServer, unary } from "../support/network/grpc-server.js";
 import { GrpcJsClient } from "./grpc-js-client.js";
 
@@ -36,21 +37,17 @@ class Waiting extends LongMessage {
 
 test("a long answer that waits for its next step does not keep the last one", async () => {
   const message = new Waiting();
-  const server = await startServer({ methods: [unary("Long", async () => message)] });
+  await using server = await startServer({ methods: [unary("Long", async () => message)] });
   const client = new GrpcJsClient(server.port, {});
-  try {
-    const answer = client.unary("Long", Buffer.alloc(0));
-    await expect.poll(() => message.endWait).toBeDefined();
-    const isKept = async (): Promise<boolean> => {
-      await nextTurn();
-      collectNow();
-      return message.steps[0]!.deref() !== undefined;
-    };
-    await expect.poll(isKept).toBe(false);
-    message.endWait!();
-    expect(await answer).toHaveLength(message.bytes);
-  } finally {
-    client.close();
-    await server.close();
-  }
+  await using _client = deferred(() => client.close());
+  const answer = client.unary("Long", Buffer.alloc(0));
+  await expect.poll(() => message.endWait).toBeDefined();
+  const isKept = async (): Promise<boolean> => {
+    await nextTurn();
+    collectNow();
+    return message.steps[0]!.deref() !== undefined;
+  };
+  await expect.poll(isKept).toBe(false);
+  message.endWait!();
+  expect(await answer).toHaveLength(message.bytes);
 });

@@ -147,11 +147,10 @@ test("the answer to a client's keep-alive ping that arrived during a pause is in
 
 test("a starved member lets its peer finish a TLS handshake that takes several turns", async () => {
   const { cert, key } = makeCertificates().server;
-  const member = await startServer({
+  await using member = await startServer({
     endpoint: "peer",
     tls: { cert, key, requestCert: false, ...staticTls },
   });
-  onTestFinished(() => member.close());
   const socket = connect(member.port, "127.0.0.1");
   await once(socket, "connect");
   await starve();

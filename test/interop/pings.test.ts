@@ -26,32 +26,26 @@ const setups: readonly Setup[] = [
 ];
 
 async function check(binary: ServerBinary, { withTls, separateHttp, mayPing }: Setup): Promise<void> {
-  const { members, directory } = await planCluster(1, { withTls });
+  await using planned = await planCluster(1, { withTls });
+  const { members } = planned;
   const plan = members[0]!;
   const [httpPort] = await freePorts(1);
   const extraArgs = separateHttp ? ["--listen-client-http-urls", `https://127.0.0.1:${httpPort}`] : [];
-  const member = startMember(binary, plan, { members, extraArgs });
-  try {
-    await member.process.stderr.waitFor("its port", (line) =>
-      line.includes("ready to serve client requests"),
-    );
-    const peer =
-      plan.tls === undefined
-        ? await RawPeer.open(plan.clientPort)
-        : await RawPeer.openSecure(plan.clientPort, readClient(plan.tls));
-    await peer.frame(({ type }) => type === 0x4);
-    for (let count = 0; count < 8; count++) peer.send(frame(0x6, 0, 0, Buffer.from(`ping   ${count}`)));
-    const last = await peer.frame(
-      ({ type, payload }) => type === 0x7 || (type === 0x6 && payload.toString() === "ping   7"),
-    );
-    expect(last.type === 0x7 ? last.payload.toString("latin1", 8) : "kept").toBe(
-      mayPing ? "kept" : "too_many_pings",
-    );
-    peer.destroy();
-  } finally {
-    await member.process.kill();
-    await directory.remove();
-  }
+  await using member = startMember(binary, plan, { members, extraArgs });
+  await member.process.stderr.waitFor("its port", (line) => line.includes("ready to serve client requests"));
+  const peer =
+    plan.tls === undefined
+      ? await RawPeer.open(plan.clientPort)
+      : await RawPeer.openSecure(plan.clientPort, readClient(plan.tls));
+  await peer.frame(({ type }) => type === 0x4);
+  for (let count = 0; count < 8; count++) peer.send(frame(0x6, 0, 0, Buffer.from(`ping   ${count}`)));
+  const last = await peer.frame(
+    ({ type, payload }) => type === 0x7 || (type === 0x6 && payload.toString() === "ping   7"),
+  );
+  expect(last.type === 0x7 ? last.payload.toString("latin1", 8) : "kept").toBe(
+    mayPing ? "kept" : "too_many_pings",
+  );
+  peer.destroy();
 }
 
 describe.each([

@@ -4,11 +4,12 @@
  */
 import { connect as connectHttp2 } from "node:http2";
 import { connect as connectTcp } from "node:net";
+import { text } from "node:stream/consumers";
 import { describe, expect, test } from "vitest";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { startServer } from "../../src/embedded/testing.js";
 import { RangeRequest } from "../../src/gen/etcdserver.js";
-import { etcdVersion, startEtcd } from "../client/real-etcd.js";
+import { etcdVersion, type RealEtcd, startEtcd } from "../client/real-etcd.js";
 import { forAllTests } from "../support/vitest/fixtures.js";
 
 const rangeBytes = RangeRequest.encode(newMessage(RangeRequest, { key: Buffer.from("k") })).finish();
@@ -41,19 +42,13 @@ function statusOf(endpoint: string, { headers = {}, more = [], staysOpen = false
 }
 
 /** Returns the HTTP status of a read as JSON. */
-function httpStatusOf(endpoint: string, method: string, header = "X-None: 1"): Promise<string> {
+async function httpStatusOf(endpoint: string, method: string, header = "X-None: 1"): Promise<string> {
   const [host, port] = endpoint.split(":");
   const socket = connectTcp(Number(port), host);
   const body = '{"key":"aw=="}';
   const head = [`${method} /v3/kv/range HTTP/1.1`, "Host: x", "Connection: close", header];
   socket.write([...head, `Content-Length: ${body.length}`, "", body].join("\r\n"));
-  return new Promise((resolve, reject) => {
-    let text = "";
-    socket.on("data", (bytes) => {
-      text += bytes;
-    });
-    socket.on("close", () => resolve(text.split(" ")[1] ?? "")).on("error", reject);
-  });
+  return (await text(socket)).split(" ")[1] ?? "";
 }
 
 const servers = [
@@ -61,7 +56,7 @@ const servers = [
   ...(etcdVersion === undefined ? [] : [{ name: "etcd", start: () => startEtcd() }]),
 ];
 
-function ownServer(server: Awaited<ReturnType<typeof startServer>>): Awaited<ReturnType<typeof startEtcd>> {
+function ownServer(server: Awaited<ReturnType<typeof startServer>>): RealEtcd {
   return { endpoint: server.endpoint.replace("http://", ""), stop: () => server.stop() };
 }
 

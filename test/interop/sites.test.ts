@@ -2,7 +2,7 @@
  * etcd's own clients with a cluster and its standby among their endpoints. They go on at the one that accepts writes, although they know
  * nothing of standbys.
  */
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { GoClientLoad } from "../../cluster-test/workloads/steady-load.js";
 import { startSites, type TwoSites } from "../extensions/standby/sites.js";
 import { runToEnd, TestProcess } from "../support/processes/child-process.js";
@@ -55,10 +55,8 @@ function etcdctlTests(orders: readonly Order[], pathOf: () => string | Promise<s
     };
     // Without the newest state, the members of the standby are well.
     expect(await ok("endpoint", "health")).not.toContain("unhealthy");
-    const watch = new TestProcess(path, [...flags, "watch", "k"], { env });
-    onTestFinished(() => void watch.kill());
-    const lock = new TestProcess(path, [...flags, "lock", "--ttl=3", "l"], { env });
-    onTestFinished(() => void lock.kill());
+    await using watch = new TestProcess(path, [...flags, "watch", "k"], { env });
+    await using lock = new TestProcess(path, [...flags, "lock", "--ttl=3", "l"], { env });
     const holder = await lock.stdout.waitFor("the key of the lock", (line) => line.startsWith("l/"));
     for (const value of ["1", "2", "3"]) await ok("put", "k", value);
     await watch.stdout.waitFor("the event", (line) => line === "3");

@@ -25,11 +25,10 @@ test.for([
     for (let at = 0; at < 5; at++) cluster.submit(leader, RequestField.Txn, body);
     cluster.settle();
     vi.spyOn(state.mvcc.log, "fetch").mockReturnValue({ isOver: true, isFull: false } as Fetch);
-    const looked = vi.spyOn(ValueGuess.prototype, "txn");
+    using looked = vi.spyOn(ValueGuess.prototype, "txn");
     const ahead = new FetchAhead({ raft, awaited: () => false, state: () => state });
     ahead.missed(applied);
     ahead.advance(applied);
     expect(looked).toHaveBeenCalledTimes(guessed);
-    looked.mockRestore();
   },
 );

@@ -152,8 +152,7 @@ test.each(["its log", "a snapshot"])(
     const admin = cluster.leader!.client(as("root"));
     const ending = [await watch(gone, late), await watch(back, late)];
     const staying = await watch(other, late);
-    const install = vi.spyOn(serverOf(late).member.parts.keeper, "install");
-    onTestFinished(() => install.mockRestore());
+    using install = vi.spyOn(serverOf(late).member.parts.keeper, "install");
     if (source === "a snapshot") cluster.partition(cluster.members.filter((member) => member !== late));
     else late.pause();
     await admin.auth.userDelete(gone);

@@ -16,6 +16,7 @@ import { basename, join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { describe, expect, test, vi } from "vitest";
 import { AssertionError } from "../../src/base/assert.js";
+import { nextTurn } from "../../src/base/async/next-turn.js";
 import { formatConsoleLine, formatJsonLine, LogTimestamps } from "../../src/server/log/log-format.js";
 import { openLogOutput, StreamOutput } from "../../src/server/log/log-output.js";
 import { LogWriter, openLogWriter } from "../../src/server/log/log-writer.js";
@@ -32,10 +33,6 @@ class MemoryOutput {
     return !this.isFull;
   }
   drain(): void {}
-}
-
-function nextTurn(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve));
 }
 
 describe("log lines have the format that log collectors of etcd expect", () => {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 const root = join(import.meta.dirname, "../..");
 
-const expressionOf = (pattern, star) => pattern.replace(/[^\w*]/g, "\\$&").replaceAll("*", star);
+const expressionOf = (pattern, star) => pattern.split("*").map(RegExp.escape).join(star);
 
 /** Matches the paths that a line of .gitignore excludes. That of a directory ends with a slash. */
 function ignoreRule(line) {

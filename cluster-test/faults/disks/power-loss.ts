@@ -130,20 +130,16 @@ function statesOf(
 }
 
 async function loseBytes(path: string, { durableBytes, overwrites }: FileState, dice: Dice): Promise<void> {
-  const file = await open(path, "r+");
-  try {
-    const { size } = await file.stat();
-    for (const { offset, old } of lostPieces(overwrites.flatMap(piecesOf), dice))
-      if (offset < size) await file.write(old, 0, Math.min(old.length, size - offset), offset);
-    if (size <= durableBytes) return;
-    const leftBytes = dice.pick([durableBytes, size, durableBytes + dice.below(size - durableBytes)]);
-    await file.truncate(leftBytes);
-    // Some file systems make a file longer before its new data is written.
-    const zeros = dice.chance(0.5) ? dice.below(Math.min(leftBytes - durableBytes, zeroBytesMax) + 1) : 0;
-    await file.write(Buffer.alloc(zeros), 0, zeros, leftBytes - zeros);
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, "r+");
+  const { size } = await file.stat();
+  for (const { offset, old } of lostPieces(overwrites.flatMap(piecesOf), dice))
+    if (offset < size) await file.write(old, 0, Math.min(old.length, size - offset), offset);
+  if (size <= durableBytes) return;
+  const leftBytes = dice.pick([durableBytes, size, durableBytes + dice.below(size - durableBytes)]);
+  await file.truncate(leftBytes);
+  // Some file systems make a file longer before its new data is written.
+  const zeros = dice.chance(0.5) ? dice.below(Math.min(leftBytes - durableBytes, zeroBytesMax) + 1) : 0;
+  await file.write(Buffer.alloc(zeros), 0, zeros, leftBytes - zeros);
 }
 
 function piecesOf({ offset, old }: Overwrite): readonly Piece[] {

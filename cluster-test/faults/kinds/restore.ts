@@ -64,7 +64,10 @@ interface Saved {
 /** Takes a snapshot. Returns undefined if it is empty. */
 async function save(member: number, { cluster }: Field): Promise<Saved | undefined> {
   await using source = cluster.connectTo(member);
-  const blobs = await Array.fromAsync(source.maintenance.snapshot({ timeoutMs: 4 * callMs }), ({ blob }) => blob);
+  const blobs = await Array.fromAsync(
+    source.maintenance.snapshot({ timeoutMs: 4 * callMs }),
+    ({ blob }) => blob,
+  );
   const bytes = Buffer.concat(blobs);
   const { revision } = snapshotStatus({
     sizeBytes: bytes.length,

@@ -9,6 +9,7 @@
  * The relay to a member that is down refuses connections, as its port would: members take that as evidence of a crash.
  */
 
+import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { fileURLToPath } from "node:url";
 import { freePorts } from "../../../test/support/network/ports.js";
@@ -175,9 +176,7 @@ export class Links {
       this.carry(far, near, findBack);
     });
     this.servers.push(server);
-    await new Promise<void>((resolve, reject) => {
-      server.once("error", reject).listen(port, "127.0.0.1", resolve);
-    });
+    await once(server.listen(port, "127.0.0.1"), "listening");
   }
 
   private whenOpen(peerPort: number, then: () => void): void {

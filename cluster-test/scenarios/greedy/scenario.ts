@@ -14,7 +14,6 @@ import * as pb from "../../../src/gen/etcdserver.js";
 import { LostStatus } from "../../../src/http2/client/client-call.js";
 import { RpcStatus, StatusCode } from "../../../src/http2/rpc.js";
 import { passingShortage } from "../../../src/memory/data-limit.js";
-import { Cleanup } from "../../../test/support/cleanup.js";
 import { until } from "../../../test/support/clients/raw-client.js";
 import { freePorts } from "../../../test/support/network/ports.js";
 import { patienceMs } from "../../../test/support/patience.js";
@@ -85,7 +84,7 @@ export const greedy: Scenario = {
     const data = { smallKeys: 40_000, largeKeys: 64 };
     const sizes = { bursts: rounds, keyBursts: 10 * rounds, burstBytes: 96 * 2 ** 20, burstMs: 1_000 };
     const groups = await Promise.all(Array.from({ length: members }, () => MemoryGroup.create(256)));
-    await using cleanup = new Cleanup();
+    await using cleanup = new AsyncDisposableStack();
     const containers = groups.map((group) => {
       if ("missing" in group) {
         log(`only the heap is limited: ${group.missing}`);

@@ -1,12 +1,12 @@
 /** A real API server of Kubernetes, which keeps its objects in the members under test. */
 import { writeFile } from "node:fs/promises";
-import type { IncomingMessage } from "node:http";
 import { Agent, type RequestOptions, request } from "node:https";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { text as textOf } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
 import { makeAuthority } from "../../../test/support/certificates/certificates.js";
+import { responseTo } from "../../../test/support/clients/response-to.js";
 import { freePorts } from "../../../test/support/network/ports.js";
 import { TestProcess } from "../../../test/support/processes/child-process.js";
 import { makeTempDir, type TempDir } from "../../../test/support/temp-dir.js";
@@ -121,18 +121,13 @@ export class KubeApiServer implements AsyncDisposable {
   }
 
   /** Any answer of the server resolves, whatever its status is. */
-  ask(method: Method, path: string, body?: object): Promise<KubeAnswer> {
-    return new Promise((resolve, reject) => {
-      const sent = request(this.url(path), this.options(method, requestMsMax), (response) => {
-        const isJson = response.headers["content-type"]?.startsWith("application/json") === true;
-        textOf(response)
-          .then((text) => ({ status: response.statusCode ?? 0, body: isJson ? JSON.parse(text) : text }))
-          .then(resolve, reject);
-      });
-      sent.once("timeout", () => sent.destroy(new Error(`${method} ${path}: no answer`)));
-      sent.once("error", reject);
-      sent.end(body && JSON.stringify(body));
-    });
+  async ask(method: Method, path: string, body?: object): Promise<KubeAnswer> {
+    const sent = request(this.url(path), this.options(method, requestMsMax));
+    sent.once("timeout", () => sent.destroy(new Error(`${method} ${path}: no answer`)));
+    const response = await responseTo(sent.end(body && JSON.stringify(body)));
+    const isJson = response.headers["content-type"]?.startsWith("application/json") === true;
+    const text = await textOf(response);
+    return { status: response.statusCode ?? 0, body: isJson ? JSON.parse(text) : text };
   }
 
   /** As `ask`, but repeats the request while the server answers that it has failed. The request must be safe to repeat. */
@@ -232,10 +227,7 @@ export class KubeApiServer implements AsyncDisposable {
     const sent = request(this.url(path), { ...this.options("GET", undefined), signal });
     sent.end();
     try {
-      const response = await new Promise<IncomingMessage>((resolve, reject) => {
-        sent.once("response", resolve);
-        sent.once("error", reject);
-      });
+      const response = await responseTo(sent);
       if (response.statusCode !== 200)
         return { code: response.statusCode ?? 0, message: await textOf(response) };
       for await (const line of createInterface({ input: response })) {

@@ -4,7 +4,7 @@
  * seen. After each, the compactor of the API server must compact again.
  */
 import type { QuorateClient } from "../../../src/client/index.js";
-import { Cleanup, deferred } from "../../../test/support/cleanup.js";
+import { deferred } from "../../../test/support/cleanup.js";
 import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { patienceMs, within } from "../../../test/support/within.js";
@@ -48,7 +48,7 @@ const compactorKey = "compact_rev_key";
 const compactorFailure = /compact failed/;
 
 export async function runTwoSites(binary: ServerBinary, options: TwoSitesOptions): Promise<TwoSitesReport> {
-  await using cleanup = new Cleanup();
+  await using cleanup = new AsyncDisposableStack();
   const startSite = async (primary?: Site): Promise<Site> => {
     const extraArgs = [
       "--standby-forward",

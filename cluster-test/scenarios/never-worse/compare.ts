@@ -1,6 +1,6 @@
 /** Runs disturbances against quorate and its controls. One cluster has clients at a time, because three would overload a small host. */
 import { setTimeout as delay } from "node:timers/promises";
-import { Cleanup, deferred, startAll } from "../../../test/support/cleanup.js";
+import { deferred, startAll } from "../../../test/support/cleanup.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { delayLinks } from "../../faults/degradations.js";
 import type { Library } from "./client.js";
@@ -54,7 +54,7 @@ export async function* compare(
     etcd: { binary: etcd, args },
   };
   const testbeds = new Map<Contender, ComparedCluster>();
-  await using cleanup = new Cleanup();
+  await using cleanup = new AsyncDisposableStack();
   let runs = 0;
   const measure = async (name: Contender, disturbance: Disturbance): Promise<Outcomes> => {
     const testbed = testbeds.get(name) ?? cleanup.use(await startCompared(servers[name], login));

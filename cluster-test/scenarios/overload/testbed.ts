@@ -2,7 +2,7 @@
 import { appendFile, mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { QuorateClient } from "../../../src/client/index.js";
-import { Cleanup, deferred } from "../../../test/support/cleanup.js";
+import { handTo } from "../../../test/support/cleanup.js";
 import type { ClusterOptions, ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import type { Target } from "../../clients/plain-connection.js";
@@ -38,10 +38,10 @@ export interface FloodTestbed extends AsyncDisposable {
 
 export async function startFloodTestbed(setup: Setup): Promise<FloodTestbed> {
   const { binary, beside, cpuPercent, hosts, ttlSeconds, logs } = setup;
-  await using cleanup = new Cleanup();
+  await using cleanup = new AsyncDisposableStack();
   const testbed = cleanup.use(await Testbed.start(binary, clusterOptions(setup)));
   const { cluster } = testbed;
-  if (logs !== undefined) cleanup.use(deferred(() => saveLogs(cluster, logs)));
+  if (logs !== undefined) cleanup.defer(() => saveLogs(cluster, logs));
   const operator = cleanup.use(testbed.connectAsRoot());
   const bystanders = cleanup.use(new BystanderProcess());
   const logged = { lines: 0, degraded: 0 };
@@ -55,7 +55,7 @@ export async function startFloodTestbed(setup: Setup): Promise<FloodTestbed> {
   const targets = testbed.targets();
   const ports = targets.map(({ port }) => port);
   await bystanders.call("start", { ports, tls: testbed.rootTls, hosts, ttlSeconds });
-  return cleanup.handTo({ setup, testbed, targets, operator, bystanders, logged, isWarm: false });
+  return handTo(cleanup, { setup, testbed, targets, operator, bystanders, logged, isWarm: false });
 }
 
 async function saveLogs(cluster: ProcessCluster, directory: string): Promise<void> {

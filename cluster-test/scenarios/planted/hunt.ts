@@ -50,21 +50,17 @@ export const plantedBugs: Scenario = {
   name: "planted-bugs",
   about: "members with known bugs: mix finds each one within --minutes, with the checker that is made for it",
   run: async ({ binary, minutes = 10, members = 3, seed = 1, bugs, log }) => {
-    const planted = await buildPlanted(binary);
+    await using planted = await buildPlanted(binary);
     const found: Record<string, string> = {};
     const missed: string[] = [];
-    try {
-      for (const [bug, prey] of preysOf(bugs)) {
-        const { checkers } = prey;
-        const seconds = await hunt(await planted.server(bug), { ...prey, minutes, members, seed, log });
-        const result = [...seconds].map(([checker, after]) => `${checker} after ${after} s`).join(", ");
-        log(`${bug}: ${result || "not found"}`);
-        found[bug] = result;
-        const failed = checkers.filter((checker) => !seconds.has(checker));
-        if (failed.length > 0) missed.push(`${bug} by ${failed.join(" and ")}`);
-      }
-    } finally {
-      await planted.remove();
+    for (const [bug, prey] of preysOf(bugs)) {
+      const { checkers } = prey;
+      const seconds = await hunt(await planted.server(bug), { ...prey, minutes, members, seed, log });
+      const result = [...seconds].map(([checker, after]) => `${checker} after ${after} s`).join(", ");
+      log(`${bug}: ${result || "not found"}`);
+      found[bug] = result;
+      const failed = checkers.filter((checker) => !seconds.has(checker));
+      if (failed.length > 0) missed.push(`${bug} by ${failed.join(" and ")}`);
     }
     if (missed.length > 0) throw new Error(`not found within ${minutes} minutes: ${missed.join(", ")}`);
     return found;

@@ -8,6 +8,7 @@ import { rm } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import type { FailpointName } from "../../../src/base/etcd/failpoint.js";
 import { connect, type QuorateClient } from "../../../src/client/index.js";
+import { deferred } from "../../../test/support/cleanup.js";
 import { TestProcess } from "../../../test/support/processes/child-process.js";
 import {
   type ClusterPlan,
@@ -49,11 +50,8 @@ export async function runStandbyCrashes(
 ): Promise<StandbyCrashesReport> {
   const plan = await planCluster(2);
   const run = new CrashRun(binary, plan, options);
-  try {
-    return await run.run();
-  } finally {
-    await run.destroy();
-  }
+  await using _run = deferred(() => run.destroy());
+  return await run.run();
 }
 
 /** Follows the runbook for a standby that crashed in a switchover. Whether the primary was demoted by then depends on timing. */

@@ -6,6 +6,7 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { connect, type QuorateClient } from "../../../src/client/index.js";
+import { deferred } from "../../../test/support/cleanup.js";
 import {
   type ClusterPlan,
   clientEndpoint,
@@ -47,11 +48,8 @@ export async function runStandbyLine(
   const servers = first.map((member) => ({ ...member, peerPort: member.clientPort }));
   const link = await Links.open([plan.members[members]!, ...servers]);
   const run = new LinkRun(binary, plan, link, options);
-  try {
-    return await run.run();
-  } finally {
-    await run.destroy();
-  }
+  await using _run = deferred(() => run.destroy());
+  return await run.run();
 }
 
 class LinkRun {

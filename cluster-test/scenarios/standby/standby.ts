@@ -5,6 +5,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { connect, type QuorateClient } from "../../../src/client/index.js";
+import { deferred } from "../../../test/support/cleanup.js";
 import {
   type ClusterPlan,
   clientEndpoint,
@@ -47,11 +48,8 @@ const pollMs = 20;
 export async function runStandby(binary: ServerBinary, options: StandbyOptions): Promise<StandbyReport> {
   const plan = await planCluster(2 * members);
   const run = new StandbyRun(binary, plan, options);
-  try {
-    return await run.run();
-  } finally {
-    await run.destroy();
-  }
+  await using _run = deferred(() => run.destroy());
+  return await run.run();
 }
 
 /** One of the two sites. */

@@ -30,7 +30,9 @@ test("pairs that do not fit into memory come back in order, each key once, from 
   const random = seededRandom(1);
   const keys = Array.from({ length: 1_500 }, () => String.fromCharCode(random.below(256), random.below(8)));
   const spool = new Spool(directory);
-  const read = await Array.fromAsync(await sorted(keys, spool), ({ key, value }) => secretOf(key).equals(value) ? key : "wrong value");
+  const read = await Array.fromAsync(await sorted(keys, spool), ({ key, value }) =>
+    secretOf(key).equals(value) ? key : "wrong value",
+  );
   expect(read).toEqual([...new Set(keys)].sort());
   expect(readdirSync(directory)).toEqual([]);
   if (process.platform === "linux")

@@ -12,10 +12,6 @@ export function contentsOf(directory: string): Readonly<Record<string, string>> 
 
 /** Runs `work` with the clock of this process set back. */
 export async function daysAgo<Result>(days: number, work: () => Promise<Result>): Promise<Result> {
-  const clock = vi.spyOn(Date, "now").mockReturnValue(Date.now() - days * 24 * 3_600_000);
-  try {
-    return await work();
-  } finally {
-    clock.mockRestore();
-  }
+  using _clock = vi.spyOn(Date, "now").mockReturnValue(Date.now() - days * 24 * 3_600_000);
+  return await work();
 }

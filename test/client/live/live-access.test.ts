@@ -16,7 +16,7 @@ test("a copy needs the right to read its prefix alone, and outlives tokens and l
   await grant();
   await root.auth.enable();
 
-  const proxy = await startProxy(server.endpoint.replace("http://", ""));
+  using proxy = await startProxy(server.endpoint.replace("http://", ""));
   await using alice = connect({ endpoints: [proxy.endpoint], auth: { user: "alice", password: "a" } });
   await expect(alice.live("secret/")).rejects.toMatchObject({ code: GrpcCode.PermissionDenied });
   const problems: (string | undefined)[] = [];
@@ -36,5 +36,4 @@ test("a copy needs the right to read its prefix alone, and outlives tokens and l
   await grant();
   await expect.poll(() => problems.at(-1)).toBeUndefined();
   expect(copy.get("a")).toBe("3");
-  proxy.stop();
 });

@@ -77,7 +77,7 @@ test.each([
   ["as many revisions, but another history", 5],
   ["more revisions, and another history", 30],
 ])("a store from a backup with %s is read again, and the difference reported", async (_what, writes) => {
-  const directory = await makeTempDir("live-restore");
+  await using directory = await makeTempDir("live-restore");
   const [dataDir, backup] = ["data", "backup"].map((name) => join(directory.path, name));
   const first = await startServer({ dataDir: dataDir! });
   const listenClientUrls = first.endpoint;
@@ -87,7 +87,7 @@ test.each([
   cpSync(dataDir!, backup!, { recursive: true });
 
   const second = await startServer({ dataDir: dataDir!, listenClientUrls });
-  const proxy = await startProxy(second.endpoint.replace("http://", ""));
+  using proxy = await startProxy(second.endpoint.replace("http://", ""));
   await using cut = connect({ endpoints: [proxy.endpoint] });
   const own = second.client();
   await own.kv.put("r/changed", "new");
@@ -118,12 +118,10 @@ test.each([
   await third.client().kv.put("r/same", "new");
   await copy.fresh();
   expect(Object.fromEntries(copy)).toEqual({ same: "new", changed: "old", deleted: "old" });
-  proxy.stop();
-  await directory.remove();
 });
 
 test("a store from a backup to which the same changes were made again, except for one value, is noticed", async () => {
-  const directory = await makeTempDir("live-again");
+  await using directory = await makeTempDir("live-again");
   const [dataDir, backup] = ["data", "backup"].map((name) => join(directory.path, name));
   const first = await startServer({ dataDir: dataDir! });
   const listenClientUrls = first.endpoint;
@@ -137,7 +135,7 @@ test("a store from a backup to which the same changes were made again, except fo
   };
 
   const second = await startServer({ dataDir: dataDir!, listenClientUrls });
-  const proxy = await startProxy(second.endpoint.replace("http://", ""));
+  using proxy = await startProxy(second.endpoint.replace("http://", ""));
   await using cut = connect({ endpoints: [proxy.endpoint] });
   await change(second.client(), "old");
   await using copy = await cut.live("r/");
@@ -153,6 +151,4 @@ test("a store from a backup to which the same changes were made again, except fo
     ["changed", "new"],
     ["last", "same"],
   ]);
-  proxy.stop();
-  await directory.remove();
 });

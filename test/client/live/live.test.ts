@@ -287,7 +287,7 @@ test("after the machine was suspended, a copy is as old as it is by the wall clo
 
 describe("without a server", () => {
   test("the last state stays, the program hears of it, and nothing is missed afterwards", async () => {
-    const proxy = await startProxy(server.endpoint.replace("http://", ""));
+    using proxy = await startProxy(server.endpoint.replace("http://", ""));
     await using cut = connect({ endpoints: [proxy.endpoint], timeouts: { dialMs: 300 } });
     await client.kv.put("o/a", "1");
     const news: (string | undefined)[] = [];
@@ -307,11 +307,10 @@ describe("without a server", () => {
     expect(copy.asOf.getTime()).toBeGreaterThan(asOf);
     await client.kv.put("o/end", "");
     expect(await changes).toEqual(['a: "1" -> "2"', 'end: undefined -> ""']);
-    proxy.stop();
   });
 
   test("`live` fails like any call, or waits as long as it may", async () => {
-    const proxy = await startProxy(server.endpoint.replace("http://", ""));
+    using proxy = await startProxy(server.endpoint.replace("http://", ""));
     proxy.pause();
     await using cut = connect({ endpoints: [proxy.endpoint], timeouts: { dialMs: 100 } });
     await expect(cut.live("")).rejects.toMatchObject({ code: GrpcCode.Unavailable });
@@ -325,12 +324,11 @@ describe("without a server", () => {
     const patient = cut.live("", { timeoutMs: Infinity });
     proxy.resume();
     (await patient).close();
-    proxy.stop();
   });
 });
 
 test("the difference is reported after a compaction of what was missed", async () => {
-  const proxy = await startProxy(server.endpoint.replace("http://", ""));
+  using proxy = await startProxy(server.endpoint.replace("http://", ""));
   await using cut = connect({ endpoints: [proxy.endpoint] });
   for (const key of ["same", "changed", "gone"]) await client.kv.put(`x/${key}`, "1");
   await using copy = await cut.live("x/");
@@ -345,7 +343,6 @@ test("the difference is reported after a compaction of what was missed", async (
   await client.kv.put("x/changed", "3");
   proxy.resume();
   expect(await changes).toEqual(['new: undefined -> "2"', 'changed: "1" -> "3"', 'gone: "1" -> undefined']);
-  proxy.stop();
 });
 
 test("`fresh` does not hang where nothing changes, and gives other watches nothing that they did not ask for", async () => {

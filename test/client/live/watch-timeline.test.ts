@@ -1,5 +1,5 @@
 /** If these fail, a watch skips the events of a restored store in silence, or fails although nothing is lost. */
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { connect, GrpcCode, type QuorateClient, type Watcher } from "../../../src/client/index.js";
 import { caughtUp, clientOf, startSites } from "../../extensions/standby/sites.js";
 import { startProxy } from "../breaking-proxy.js";
@@ -93,8 +93,7 @@ test("a user who may read one prefix watches on after a compaction and a restart
 
 test("a watch continues at a standby while the primary is gone, and after a failover that lost nothing", async () => {
   const { first, standby } = await startSites();
-  const proxy = await startProxy(new URL(standby.endpoint).host);
-  onTestFinished(() => proxy.stop());
+  using proxy = await startProxy(new URL(standby.endpoint).host);
   const next = await reader(clientOf([first.endpoint, proxy.endpoint]).watch("k", { prefix: true }));
   await first.client().kv.put("k1", "");
   expect(await next()).toBe("k1");

@@ -29,12 +29,8 @@ afterEach(async () => {
 
 /** Runs `read` as after a block of the event loop: the clock has passed the TTL, and no timer has fired. */
 function afterTtl<Value>(read: () => Value): Value {
-  const clock = vi.spyOn(performance, "now").mockReturnValue(performance.now() + 600_000);
-  try {
-    return read();
-  } finally {
-    clock.mockRestore();
-  }
+  using _clock = vi.spyOn(performance, "now").mockReturnValue(performance.now() + 600_000);
+  return read();
 }
 
 const keyCount = async (): Promise<bigint> => (await near.kv.get("job/", { prefix: true })).count;

@@ -212,24 +212,19 @@ export function testRecipes(start: () => Promise<SuiteServer>) {
     });
 
     test("is still acquired if connections break while waiting", async () => {
-      const proxy = await startProxy(server.endpoint);
-      const shaken = connect({ endpoints: [proxy.endpoint] });
-      try {
-        await using first = await openSession(client);
-        const held = await new Mutex(first, name).lock();
-        const second = await openSession(shaken);
-        const waiting = new Mutex(second, name).lock();
-        await untilQueued(2);
-        for (let cuts = 0; cuts < 5; cuts++) {
-          proxy.cut();
-          await client.kv.put(`${name}-other`, String(cuts));
-        }
-        await held.unlock();
-        expect(text((await waiting).key)).toBe(keyOf(second));
-      } finally {
-        await shaken.close();
-        proxy.stop();
+      using proxy = await startProxy(server.endpoint);
+      await using shaken = connect({ endpoints: [proxy.endpoint] });
+      await using first = await openSession(client);
+      const held = await new Mutex(first, name).lock();
+      const second = await openSession(shaken);
+      const waiting = new Mutex(second, name).lock();
+      await untilQueued(2);
+      for (let cuts = 0; cuts < 5; cuts++) {
+        proxy.cut();
+        await client.kv.put(`${name}-other`, String(cuts));
       }
+      await held.unlock();
+      expect(text((await waiting).key)).toBe(keyOf(second));
     });
   });
 

@@ -170,7 +170,7 @@ describe.skipIf(etcdVersion === undefined)(`services${reason}`, () => {
   });
 
   test("a watch goes on if the history was compacted while its connection was broken", async () => {
-    const proxy = await startProxy(etcd.endpoint);
+    using proxy = await startProxy(etcd.endpoint);
     await using cut = connect({ endpoints: [proxy.endpoint] });
     const changes = new Services(cut).watch(name);
     expect((await changes.next()).value).toEqual([]);
@@ -182,7 +182,6 @@ describe.skipIf(etcdVersion === undefined)(`services${reason}`, () => {
     proxy.resume();
     expect(addresses((await next).value!)).toEqual([address]);
     await changes.return();
-    proxy.stop();
   });
 
   test("an entry is written again after its lease was lost", async () => {
@@ -198,8 +197,8 @@ describe.skipIf(etcdVersion === undefined)(`services${reason}`, () => {
   });
 
   test("an entry disappears with the connection and returns with it", async () => {
-    const proxy = await startProxy(etcd.endpoint);
-    const cut = connect({ endpoints: [proxy.endpoint] });
+    using proxy = await startProxy(etcd.endpoint);
+    await using cut = connect({ endpoints: [proxy.endpoint] });
     const { entry, reported } = await registerWatched(cut, { ttlSeconds: 2 });
     const changes = new Services(client).watch(name);
     expect(addresses((await changes.next()).value!)).toEqual([address]);
@@ -211,8 +210,6 @@ describe.skipIf(etcdVersion === undefined)(`services${reason}`, () => {
     await changes.return();
     await entry.close();
     expect(await stored()).toEqual({});
-    await cut.close();
-    proxy.stop();
   });
 
   test("an entry exists only while its check passes", async () => {

@@ -9,25 +9,21 @@ import { repositoryRoot, requireOurBinary } from "../../support/processes/server
 import { makeTempDir } from "../../support/temp-dir.js";
 
 test("a bug in real members breaks a promise, and the run says which checker has seen it", async () => {
-  const { path, remove } = await makeTempDir("mix");
-  const planted = await buildPlanted(requireOurBinary());
-  try {
-    const run = runMix(await planted.server("transaction-applied-in-part"), {
-      plan: { setting: {}, boutMs: 4_000, clockRates: [1], bouts: [[]] },
-      title: "without faults",
-      reportPath: join(path, "report.html"),
-      log: () => {},
-    });
-    const failure: unknown = await run.then(
-      () => undefined,
-      (error: unknown) => error,
-    );
-    expect(failure).toBeInstanceOf(MixFailure);
-    expect([...(failure as MixFailure).checkers]).toContain("bank");
-  } finally {
-    await planted.remove();
-    await remove();
-  }
+  await using directory = await makeTempDir("mix");
+  const { path } = directory;
+  await using planted = await buildPlanted(requireOurBinary());
+  const run = runMix(await planted.server("transaction-applied-in-part"), {
+    plan: { setting: {}, boutMs: 4_000, clockRates: [1], bouts: [[]] },
+    title: "without faults",
+    reportPath: join(path, "report.html"),
+    log: () => {},
+  });
+  const failure: unknown = await run.then(
+    () => undefined,
+    (error: unknown) => error,
+  );
+  expect(failure).toBeInstanceOf(MixFailure);
+  expect([...(failure as MixFailure).checkers]).toContain("bank");
 });
 
 test("the released server has no planted bugs", async () => {

@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 import { runUpgrade } from "../../../cluster-test/scenarios/members/upgrade.js";
 import { caughtUp } from "../../../cluster-test/scenarios/standby/standby.js";
 import { connect } from "../../../src/client/index.js";
+import { deferred } from "../../support/cleanup.js";
 import { postJson } from "../../support/clients/http-post.js";
 import { keysAndHash, leaveDeadSecret } from "../../support/dead-secret.js";
 import {
@@ -58,39 +59,35 @@ const ofLastRelease: Tests = {
   "deleted keys whose dead puts are on disk stay deleted in a snapshot for the old release, and after a rollback":
     async (old) => {
       const extraArgs = ["--snapshot-count=10", "--snapshot-catchup-entries=1"];
-      const cluster = await ProcessCluster.start(requireOurBinary(), { count: 3, extraArgs });
+      await using cluster = await ProcessCluster.start(requireOurBinary(), { count: 3, extraArgs });
       const stateOf = async (at: number) => {
         await cluster.healthy(at);
         await using client = cluster.connectTo(at);
         return await keysAndHash(client);
       };
-      try {
-        await cluster.stop(2);
-        await cluster.healthy(0);
-        await using client = cluster.connectTo(0);
-        await leaveDeadSecret(client);
-        const isLater = savesSnapshotAfter(Number((await client.maintenance.status()).raftIndex));
-        while (![0, 1].every((at) => cluster.process(at).stderr.lines.some(isLater)))
-          await client.kv.put("later", "");
-        // A leader keeps entries for a follower that was active lately. After a start it has none below its snapshot record.
-        await Promise.all([0, 1].map((at) => cluster.stop(at)));
-        for (const at of [0, 1]) cluster.restart(at);
-        const expected = await stateOf(0);
-        for (const [at, binary] of [
-          [2, old],
-          [1, old],
-          [1, requireOurBinary()],
-        ] as const) {
-          if (at === 1) await cluster.stop(at);
-          cluster.replaceBinary(at, binary);
-          cluster.restart(at);
-          expect(await stateOf(at)).toEqual(expected);
-          if (at === 2) await cluster.logged(at, "applied snapshot");
-        }
-        expect(cluster.errorLines()).toEqual([]);
-      } finally {
-        await cluster.destroy();
+      await cluster.stop(2);
+      await cluster.healthy(0);
+      await using client = cluster.connectTo(0);
+      await leaveDeadSecret(client);
+      const isLater = savesSnapshotAfter(Number((await client.maintenance.status()).raftIndex));
+      while (![0, 1].every((at) => cluster.process(at).stderr.lines.some(isLater)))
+        await client.kv.put("later", "");
+      // A leader keeps entries for a follower that was active lately. After a start it has none below its snapshot record.
+      await Promise.all([0, 1].map((at) => cluster.stop(at)));
+      for (const at of [0, 1]) cluster.restart(at);
+      const expected = await stateOf(0);
+      for (const [at, binary] of [
+        [2, old],
+        [1, old],
+        [1, requireOurBinary()],
+      ] as const) {
+        if (at === 1) await cluster.stop(at);
+        cluster.replaceBinary(at, binary);
+        cluster.restart(at);
+        expect(await stateOf(at)).toEqual(expected);
+        if (at === 2) await cluster.logged(at, "applied snapshot");
       }
+      expect(cluster.errorLines()).toEqual([]);
     },
 };
 
@@ -138,7 +135,8 @@ const repetitions: Tests = {
     expect(report.operations).toBeGreaterThan(100);
   },
   "a standby that is upgraded while the store is on its way to it ends with the same store": async (old) => {
-    const { members, directory } = await planCluster(2);
+    await using planned = await planCluster(2);
+    const { members } = planned;
     const [first, second] = members as [MemberPlan, MemberPlan];
     const start = (binary: ServerBinary, member: MemberPlan, ...extraArgs: readonly string[]) =>
       startMember(binary, member, { members: [member], extraArgs });
@@ -146,26 +144,22 @@ const repetitions: Tests = {
     const running = [start(old, first)];
     await using a = connect({ endpoints: [clientEndpoint(first)] });
     await using b = connect({ endpoints: [clientEndpoint(second)] });
-    try {
-      await running[0]!.healthy();
-      for (let at = 0; at < 600; at++) await a.kv.put(`key/${at}`, "v".repeat(100_000));
-      const standby = start(old, second, ...ofFirst);
-      running.push(standby);
-      const revision = async (): Promise<bigint> =>
-        (await b.standby.status().catch(() => undefined))?.header?.revision ?? 0n;
-      await expect.poll(revision).toBeGreaterThan(1n);
-      await standby.process.kill();
-      running.push(start(requireOurBinary(), second, ...ofFirst));
-      await caughtUp(b);
-      const [one, other] = [await a.maintenance.hashKv(), await b.maintenance.hashKv()];
-      expect([other.hash, other.hashRevision]).toEqual([one.hash, one.hashRevision]);
-      // Both places are of different releases, and the change loses nothing.
-      await b.standby.promote({ afterLastWrite: true });
-      expect((await b.kv.put("after", "1")).header!.revision).toBe(other.hashRevision + 1n);
-    } finally {
-      await Promise.all(running.map(({ process }) => process.kill()));
-      await directory.remove();
-    }
+    await using _running = deferred(() => Promise.all(running.map(({ process }) => process.kill())));
+    await running[0]!.healthy();
+    for (let at = 0; at < 600; at++) await a.kv.put(`key/${at}`, "v".repeat(100_000));
+    const standby = start(old, second, ...ofFirst);
+    running.push(standby);
+    const revision = async (): Promise<bigint> =>
+      (await b.standby.status().catch(() => undefined))?.header?.revision ?? 0n;
+    await expect.poll(revision).toBeGreaterThan(1n);
+    await standby.process.kill();
+    running.push(start(requireOurBinary(), second, ...ofFirst));
+    await caughtUp(b);
+    const [one, other] = [await a.maintenance.hashKv(), await b.maintenance.hashKv()];
+    expect([other.hash, other.hashRevision]).toEqual([one.hash, one.hashRevision]);
+    // Both places are of different releases, and the change loses nothing.
+    await b.standby.promote({ afterLastWrite: true });
+    expect((await b.kv.put("after", "1")).header!.revision).toBe(other.hashRevision + 1n);
   },
 };
 
@@ -180,17 +174,14 @@ for (const release of upgradableReleases) {
 
 testsWith(releases.findLast((release) => !upgradableReleases.includes(release))!, {
   "a member of this release says which release to install first": async (old) => {
-    const { members: plans, directory } = await planCluster(2);
+    await using planned = await planCluster(2);
+    const { members: plans } = planned;
     const members = [old, requireOurBinary()].map((binary, at) =>
       startMember(binary, plans[at]!, { members: plans, extraArgs: [] }),
     );
-    try {
-      const advice = `upgrade all members to ${upgradableReleases[0]!.version} first`;
-      await expect.poll(() => members[1]!.process.stderr.lines.join("\n")).toContain(advice);
-    } finally {
-      await Promise.all(members.map((member) => member.process.kill()));
-      await directory.remove();
-    }
+    await using _members = deferred(() => Promise.all(members.map((member) => member.process.kill())));
+    const advice = `upgrade all members to ${upgradableReleases[0]!.version} first`;
+    await expect.poll(() => members[1]!.process.stderr.lines.join("\n")).toContain(advice);
   },
 });
 
@@ -200,7 +191,8 @@ for (const release of formatReleases) {
     "today's members open their data whole, and then take their first user although one is down": async (
       binary,
     ) => {
-      const { members: plans, directory } = await planCluster(3);
+      await using planned = await planCluster(3);
+      const { members: plans } = planned;
       const start = (at: number, server = requireOurBinary()) =>
         startMember(server, plans[at]!, { members: plans, extraArgs: [] });
       let members = [start(0, binary), start(1, binary), start(2, binary)];
@@ -220,29 +212,25 @@ for (const release of formatReleases) {
         expect(now).toMatchObject({ status: 200, body: { count: "3" } });
         return [now.body.kvs, before.body.kvs, lease.body.grantedTTL, lease.body.keys];
       };
-      try {
-        await Promise.all(members.map((member) => member.healthy()));
-        await post("/v3/lease/grant", { ID: 7, TTL: 1_000 });
-        for (const [key, value] of [
-          ["a", "1"],
-          ["a", "2"],
-          ["b", "x".repeat(100_000)],
-        ] as const)
-          await post("/v3/kv/put", { key: text(key), value: text(value) });
-        await post("/v3/kv/put", { key: text("c"), value: text("leased"), lease: 7 });
-        const written = await read();
-        expect(written.slice(2)).toEqual(["1000", [text("c")]]);
-        await Promise.all(members.map((member) => member.stop()));
-        members = [start(0), start(1)];
-        await Promise.all(members.map((member) => member.healthy()));
-        expect(await read()).toEqual(written);
-        expect(await post("/v3/auth/user/add", { name: "root", password: "p" })).toMatchObject({
-          status: 200,
-        });
-      } finally {
-        await Promise.all(members.map((member) => member.process.kill()));
-        await directory.remove();
-      }
+      await using _members = deferred(() => Promise.all(members.map((member) => member.process.kill())));
+      await Promise.all(members.map((member) => member.healthy()));
+      await post("/v3/lease/grant", { ID: 7, TTL: 1_000 });
+      for (const [key, value] of [
+        ["a", "1"],
+        ["a", "2"],
+        ["b", "x".repeat(100_000)],
+      ] as const)
+        await post("/v3/kv/put", { key: text(key), value: text(value) });
+      await post("/v3/kv/put", { key: text("c"), value: text("leased"), lease: 7 });
+      const written = await read();
+      expect(written.slice(2)).toEqual(["1000", [text("c")]]);
+      await Promise.all(members.map((member) => member.stop()));
+      members = [start(0), start(1)];
+      await Promise.all(members.map((member) => member.healthy()));
+      expect(await read()).toEqual(written);
+      expect(await post("/v3/auth/user/add", { name: "root", password: "p" })).toMatchObject({
+        status: 200,
+      });
     },
   });
 }

@@ -1,5 +1,6 @@
 /** Keep-alives forwarded to the leader. If these fail, clients of a follower lose leases that they keep alive. */
 import { expect, test } from "vitest";
+import { nextTurn } from "../../../src/base/async/next-turn.js";
 import { limits } from "../../../src/base/limits.js";
 import type { RenewalOutcome } from "../../../src/core/lease/renewal.js";
 import type { PeerAsker } from "../../../src/core/ports/peer-rpcs.js";
@@ -22,10 +23,6 @@ class SlowPeers {
       this.calls.push({ leader, leases, answer, fail }),
     );
   }) as PeerAsker["ask"];
-}
-
-function nextTurn(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve));
 }
 
 test("keep-alives of one turn are sent in one call, and each gets its own answer", async () => {

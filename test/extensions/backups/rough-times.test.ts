@@ -78,7 +78,10 @@ test("the late time of a saver that was paused does not hide what its successor 
     yield { revision: 3, timeMs: 20, entries: [] };
     yield { revision: 4, timeMs: 40, entries: [] };
   }
-  const revisions = await Array.fromAsync(batchesUntil(30, { revision: 1, timeMs: 0 }, log(), () => {}), (batch) => batch.revision);
+  const revisions = await Array.fromAsync(
+    batchesUntil(30, { revision: 1, timeMs: 0 }, log(), () => {}),
+    (batch) => batch.revision,
+  );
   expect(revisions).toEqual([2, 3]);
 });
 

@@ -5,6 +5,7 @@ import { Resolver } from "node:dns/promises";
 import { once } from "node:events";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { connect, type QuorateClient } from "../../../src/client/index.js";
+import { deferred } from "../../support/cleanup.js";
 import { enableRoot } from "../../support/clients/enable-auth.js";
 import { freePorts } from "../../support/network/ports.js";
 import { planCluster, startMember } from "../../support/processes/cluster.js";
@@ -143,10 +144,7 @@ test("a member whose DNS port is taken does not start, and says which port it is
   await using plan = await planCluster(1);
   const extraArgs = [`--dns-listen=127.0.0.1:${port}`];
   const member = startMember(requireOurBinary(), plan.members[0]!, { members: plan.members, extraArgs });
-  try {
-    expect(await member.process.exited).toMatchObject({ code: 1 });
-    expect(member.process.stderr.text).toContain(`127.0.0.1:${port}: bind: address already in use`);
-  } finally {
-    taken.close();
-  }
+  await using _taken = deferred(() => taken.close());
+  expect(await member.process.exited).toMatchObject({ code: 1 });
+  expect(member.process.stderr.text).toContain(`127.0.0.1:${port}: bind: address already in use`);
 });

@@ -120,10 +120,8 @@ test("it waits for a store that is being replaced at the start", async () => {
 test("it loses nothing while the thread is busy", async () => {
   running = feed.run();
   await untilCopyIs({});
-  let goOn = (): void => {};
-  busy = new Promise((resolve) => {
-    goOn = resolve;
-  });
+  const { promise, resolve: goOn } = Promise.withResolvers<void>();
+  busy = promise;
   for (let at = 0; at < 200; at++) {
     put(bench, `/skydns/${at}`, "1");
     await nextTurn();
@@ -135,10 +133,8 @@ test("it loses nothing while the thread is busy", async () => {
 });
 
 test("it ends if it is stopped before all records are sent, though the thread takes no more", async () => {
-  let goOn = (): void => {};
-  busy = new Promise((resolve) => {
-    goOn = resolve;
-  });
+  const { promise, resolve: goOn } = Promise.withResolvers<void>();
+  busy = promise;
   running = feed.run();
   feed.stop();
   busy = new Promise(() => {});

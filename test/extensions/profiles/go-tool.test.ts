@@ -12,7 +12,7 @@ const title = "go tool pprof names the function that took the time";
 if (findProgram("go") === undefined) leaveOut([title], "Go is missing");
 else
   test(title, async () => {
-    const directory = await makeTempDir("pprof");
+    await using directory = await makeTempDir("pprof");
     const file = join(directory.path, "profile");
     const stack = [
       { functionName: "encodePut", file: "kv.js", line: 7 },
@@ -28,6 +28,5 @@ else
     );
     const { stdout, stderr } = await runToEnd("go", ["tool", "pprof", "-top", file]);
     expect(stdout, stderr).toMatch(/3s\s+100%\s+100%\s+3s\s+100%\s+encodePut/);
-    await directory.remove();
     // Go compiles the tool at its first use.
   });

@@ -109,10 +109,8 @@ test("a client that does not read keeps no other from its events, and gets them 
     fragment: true,
   });
   const revisions: bigint[] = [];
-  let created: () => void;
-  let complete: () => void;
-  const isCreated = new Promise<void>((resolve) => (created = resolve));
-  const isComplete = new Promise<void>((resolve) => (complete = resolve));
+  const { promise: isCreated, resolve: created } = Promise.withResolvers<void>();
+  const { promise: isComplete, resolve: complete } = Promise.withResolvers<void>();
   const count = 20;
   const stream = slow.openStream(
     "/etcdserverpb.Watch/Watch",

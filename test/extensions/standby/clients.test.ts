@@ -1,6 +1,6 @@
 /** Clients that know both sites. If this fails, a switchover or the loss of a site is an outage for them. */
 import { status } from "@grpc/grpc-js";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { Mutex, openSession } from "../../../src/client/recipes/index.js";
 import {
   HealthCheckRequest,
@@ -31,8 +31,7 @@ test.for(orders)("a client whose list begins with %s works on through a switchov
 
 longTest("a client that knows one name goes where it leads after a switchover", async () => {
   const { first, standby } = await startSites();
-  const name = await startProxy(new URL(first.endpoint).host);
-  onTestFinished(() => name.stop());
+  using name = await startProxy(new URL(first.endpoint).host);
   const work = await DailyWork.begin(clientOf([name.endpoint]));
   await work.goOn();
   name.leadTo(new URL(standby.endpoint).host);

@@ -18,7 +18,7 @@ import { DirectorySource } from "../../../src/extensions/standby/directory-sourc
 import type { StandbyStore } from "../../../src/extensions/standby/followed-series.js";
 import { LogGone } from "../../../src/extensions/standby/source.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
-import type { StandbyTakeHead, StandbyTakeResponse } from "../../../src/gen/quorate.js";
+import type { StandbyTakeHead } from "../../../src/gen/quorate.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { ArchivedMember } from "../../support/fakes/archived-member.js";
 import { makeTempDir } from "../../support/temp-dir.js";

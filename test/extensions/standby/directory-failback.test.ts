@@ -1,5 +1,5 @@
 /** A site that has followed a directory of backups hands the writes back. If this fails, it replicates nothing, or rolls back to old backups. */
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import type { QuorateClient } from "../../../src/client/index.js";
 import { DirectorySource } from "../../../src/extensions/standby/directory-source.js";
 import { tempPathForTest } from "../../support/vitest/fixtures.js";
@@ -53,12 +53,8 @@ test("it refuses to follow while the directory has only the backups of the lost 
 
 longTest("the command waits for the check of a large snapshot, unless it is given a timeout", async () => {
   const { typeFollow } = await failback(() => ({}));
-  let endCheck!: (id: undefined) => void;
-  using check = vi.spyOn(DirectorySource.prototype, "newestTimelineId").mockReturnValue(
-    new Promise((resolve) => {
-      endCheck = resolve;
-    }),
-  );
+  const { promise: checked, resolve: endCheck } = Promise.withResolvers<undefined>();
+  using check = vi.spyOn(DirectorySource.prototype, "newestTimelineId").mockReturnValue(checked);
   const patient = typeFollow();
   await expect.poll(() => check).toHaveBeenCalled();
   // This one has begun later, and has the default value.

@@ -1,5 +1,5 @@
 /** Changes of role that meet a fault or a mistake. If this fails, revisions fall, two sites accept writes, or a command lies. */
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { WatchCanceledError } from "../../../src/client/errors.js";
 import { clientSource } from "../../../src/client/live/client-source.js";
 import { LiveCopies } from "../../../src/client/live/live-copies.js";
@@ -45,8 +45,7 @@ test("the winner of a split brain continues above the loser's revisions, and tel
 
 test("a live copy that reads at the primary and watches at a lagging standby drops a write that a failover loses", async () => {
   const flags = await lastingSite();
-  const link = await startProxy(new URL(flags.listenClientUrls).host);
-  onTestFinished(() => link.stop());
+  using link = await startProxy(new URL(flags.listenClientUrls).host);
   const url = `http://${link.endpoint}`;
   await server({ ...flags, advertiseClientUrls: url });
   const standby = await server({ standbyOf: [url] });
@@ -68,8 +67,7 @@ test("a live copy that reads at the primary and watches at a lagging standby dro
 });
 
 test("a primary that regains its majority asks the standby again, although one member never stopped", async () => {
-  const primary = await startCluster();
-  onTestFinished(() => primary.stop());
+  await using primary = await startCluster();
   const [survivor, ...lost] = primary.members;
   const standby = await server({ standbyOf: primary.members.map(({ endpoint }) => endpoint) });
   await replicated(primary.client(), standby.endpoint);

@@ -198,8 +198,7 @@ test("a standby of a cluster with users needs root, and then has the same users"
 });
 
 test("a standby leaves a member that is cut off from the others", async () => {
-  const first = await startCluster();
-  onTestFinished(() => first.stop());
+  await using first = await startCluster();
   const [cut, ...others] = first.members;
   const standby = await server({ standbyOf: first.members.map(({ endpoint }) => endpoint) });
   const b = standby.client();
@@ -309,8 +308,7 @@ longTest(
     await expect
       .poll(async () => (await a.maintenance.status()).backup?.ageSeconds)
       .toBeGreaterThanOrEqual(0n);
-    const standby = await startCluster({ flags: { standbyOf: [backupDir] } });
-    onTestFinished(() => standby.stop());
+    await using standby = await startCluster({ flags: { standbyOf: [backupDir] } });
     const b = standby.client();
     await a.kv.put("new", "1");
     await caughtUp(a, b);

@@ -139,13 +139,9 @@ const cases: Cases<Etcdctl> = {
   // Known bug (access): Read permission for one key opened a watch on every key after it (GHSA-xg4h-6gfc-h4m8).
   "a watch needs to read all of its keys": async (ctl) => {
     expect(await ctl.fails([...as("app"), "watch", "other/a"])).toMatch(/^5 Error: .*cancel/);
-    const watch = ctl.start([...as("reader"), "watch", "--prefix", "app/"]);
-    try {
-      // The watch may begin after the first put.
-      while (!watch.stdout.lines.includes("app/a")) await ctl.ok([...as("app"), "put", "app/a", "1"]);
-    } finally {
-      await watch.kill();
-    }
+    await using watch = ctl.start([...as("reader"), "watch", "--prefix", "app/"]);
+    // The watch may begin after the first put.
+    while (!watch.stdout.lines.includes("app/a")) await ctl.ok([...as("app"), "put", "app/a", "1"]);
   },
   // Known bug (access): Permissions stayed cached after they were taken back.
   "a permission and a password that are taken back count at once": async (ctl) => {

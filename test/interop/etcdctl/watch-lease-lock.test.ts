@@ -12,12 +12,8 @@ async function during(
   args: readonly string[],
   use: (process: TestProcess) => Promise<void>,
 ): Promise<void> {
-  const process = ctl.start(args);
-  try {
-    await use(process);
-  } finally {
-    await process.kill();
-  }
+  await using process = ctl.start(args);
+  await use(process);
 }
 
 /** Waits until the command has printed this number of lines, and compares its whole output. */

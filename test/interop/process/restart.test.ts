@@ -5,6 +5,7 @@
 
 import { describe, expect } from "vitest";
 import { connect } from "../../../src/client/index.js";
+import { deferred } from "../../support/cleanup.js";
 import { freePorts } from "../../support/network/ports.js";
 import {
   advertisedPeerUrl,
@@ -52,11 +53,8 @@ function withRestarts(
   return async (binary) => {
     await using plan = await planCluster(count);
     const restarts = new Restarts(binary);
-    try {
-      await use(restarts, plan.members);
-    } finally {
-      await restarts.kill();
-    }
+    await using _restarts = deferred(() => restarts.kill());
+    await use(restarts, plan.members);
   };
 }
 

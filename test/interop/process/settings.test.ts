@@ -20,16 +20,12 @@ async function withFile(
   settings: (plan: MemberPlan) => string | Buffer,
   use: (member: RunningMember) => Promise<void>,
 ): Promise<void> {
-  const { members, directory } = await planCluster(1, options);
+  await using planned = await planCluster(1, options);
+  const { members, directory } = planned;
   const path = join(directory.path, "etcd.conf.yml");
   await writeFile(path, settings(members[0]!));
-  const server = new TestProcess(binary.path, ["--config-file", path]);
-  try {
-    await use(new RunningMember(members[0]!, server));
-  } finally {
-    await server.kill();
-    await directory.remove();
-  }
+  await using server = new TestProcess(binary.path, ["--config-file", path]);
+  await use(new RunningMember(members[0]!, server));
 }
 
 function addresses(plan: MemberPlan): string {

@@ -1,6 +1,7 @@
 /** How a server process starts, refuses to start, and ends. Service managers and operators depend on it. */
 import { writeFile } from "node:fs/promises";
 import { describe, expect } from "vitest";
+import { deferred } from "../../support/cleanup.js";
 import { type FinishedProcess, runToEnd } from "../../support/processes/child-process.js";
 import {
   type ClusterPlan,
@@ -240,16 +241,13 @@ const life: readonly ProcessCase[] = [
         const members = plan.members.map((member) =>
           startMember(binary, member, { members: plan.members, extraArgs: [] }),
         );
-        try {
-          await Promise.all(members.map((member) => member.healthy()));
-          const began = Date.now();
-          const exits = await Promise.all(members.map((member) => member.stop()));
-          expect(exits.map((exit) => exit.signal)).toEqual(["SIGTERM", "SIGTERM", "SIGTERM"]);
-          // Three processes share the processors, so the limit is doubled.
-          expect(Date.now() - began).toBeLessThan(2 * stopMsMax);
-        } finally {
-          await Promise.all(members.map((member) => member.process.kill()));
-        }
+        await using _members = deferred(() => Promise.all(members.map((member) => member.process.kill())));
+        await Promise.all(members.map((member) => member.healthy()));
+        const began = Date.now();
+        const exits = await Promise.all(members.map((member) => member.stop()));
+        expect(exits.map((exit) => exit.signal)).toEqual(["SIGTERM", "SIGTERM", "SIGTERM"]);
+        // Three processes share the processors, so the limit is doubled.
+        expect(Date.now() - began).toBeLessThan(2 * stopMsMax);
       }),
   },
 ];

@@ -12,6 +12,7 @@ import {
   makeAuthority,
   type TlsFiles,
 } from "../../support/certificates/certificates.js";
+import { deferred } from "../../support/cleanup.js";
 import { httpGet } from "../../support/clients/http-get.js";
 import { run } from "../../support/fakes/fake-host.js";
 import { runToEnd } from "../../support/processes/child-process.js";
@@ -223,20 +224,16 @@ const peerCases: readonly ProcessCase[] = [
             at < 2 ? [] : ["--peer-cert-file", stranger.server.cert, "--peer-key-file", stranger.server.key],
         }),
       );
-      try {
-        await Promise.all(members.slice(0, 2).map((member) => member.healthy()));
-        const unknown = /x509: certificate signed by unknown authority/;
-        await Promise.all(members.slice(0, 2).map((member) => refusal(binary, member, "peer", unknown)));
-        await refusal(binary, members[2]!, "peer", /certificate/);
-        // etcd has the address only in lines for debugging.
-        const dialed = /"url":"https:.*remote error: .*unknown ca/;
-        if (binary.ours)
-          await members[2]!.process.stderr.waitFor(String(dialed), (line) => dialed.test(line));
-        const outside = await members[2]!.get("/health", silenceMs).catch(() => undefined);
-        expect(outside?.status).not.toBe(200);
-      } finally {
-        await Promise.all(members.map((member) => member.process.kill()));
-      }
+      await using _members = deferred(() => Promise.all(members.map((member) => member.process.kill())));
+      await Promise.all(members.slice(0, 2).map((member) => member.healthy()));
+      const unknown = /x509: certificate signed by unknown authority/;
+      await Promise.all(members.slice(0, 2).map((member) => refusal(binary, member, "peer", unknown)));
+      await refusal(binary, members[2]!, "peer", /certificate/);
+      // etcd has the address only in lines for debugging.
+      const dialed = /"url":"https:.*remote error: .*unknown ca/;
+      if (binary.ours) await members[2]!.process.stderr.waitFor(String(dialed), (line) => dialed.test(line));
+      const outside = await members[2]!.get("/health", silenceMs).catch(() => undefined);
+      expect(outside?.status).not.toBe(200);
     },
   },
 ];
@@ -261,13 +258,10 @@ async function withOwnCertificates(
   }
   const { members } = plan;
   const running = members.map((member) => startMember(binary, member, { members, extraArgs: [] }));
-  try {
-    const where = ["--endpoints", clientUrl(members[0]!), "--command-timeout=30s"];
-    const tls = ["--cacert", ca, "--cert", client.cert, "--key", client.key];
-    expect(await run(["put", "a", "1", ...where, ...tls])).toMatchObject({ exitCode: 0, error: "" });
-  } finally {
-    await Promise.all(running.map((member) => member.process.kill()));
-  }
+  await using _running = deferred(() => Promise.all(running.map((member) => member.process.kill())));
+  const where = ["--endpoints", clientUrl(members[0]!), "--command-timeout=30s"];
+  const tls = ["--cacert", ca, "--cert", client.cert, "--key", client.key];
+  expect(await run(["put", "a", "1", ...where, ...tls])).toMatchObject({ exitCode: 0, error: "" });
 }
 
 const fileCases: readonly ProcessCase[] = [

@@ -1,6 +1,6 @@
 /** Sessions that a member takes from another one. If this fails, a member that lags brings back the token of an old password. */
 
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import { nextTurn } from "../../../src/base/async/next-turn.js";
 import { utf8Bytes } from "../../../src/base/bytes.js";
 import { storeError } from "../../../src/base/etcd/errors.js";

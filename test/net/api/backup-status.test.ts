@@ -1,12 +1,11 @@
 /** If this fails, `why` is silent about a member that could not save backups, or an orchestrator replaces one that has failed at nothing. */
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import { startCluster } from "../../../src/embedded/testing.js";
 import type { RunningServer } from "../../../src/server/embed.js";
 import { postJson } from "../../support/clients/http-post.js";
 
 test("each problem with backups is a trouble, and only a failed backup is an error too", async () => {
-  const cluster = await startCluster({ clock: "virtual" });
-  onTestFinished(() => cluster.stop());
+  await using cluster = await startCluster({ clock: "virtual" });
   const { endpoint, server } = cluster.leader as unknown as { endpoint: string; server: RunningServer };
   using status = vi.spyOn(server.member.parts.backups, "status");
   for (const hasFailed of [false, true]) {

@@ -1,13 +1,12 @@
 /** If this fails, any user learns the name and the address of another one during an overload. */
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import { startCluster } from "../../../src/embedded/testing.js";
 import { BusyNames } from "../../../src/extensions/load/busy-names.js";
 import type { RunningServer } from "../../../src/server/embed.js";
 import { postJson } from "../../support/clients/http-post.js";
 
 test("only root sees who overloads a member, and nobody while the member does not know the users", async () => {
-  const cluster = await startCluster({ clock: "virtual" });
-  onTestFinished(() => cluster.stop());
+  await using cluster = await startCluster({ clock: "virtual" });
   const { endpoint, server } = cluster.leader as unknown as { endpoint: string; server: RunningServer };
   const ask = async (path: string, body: object, token?: string): Promise<unknown> =>
     (await postJson(`${endpoint}/v3/${path}`, body, { headers: token ? { Authorization: token } : {} })).body;

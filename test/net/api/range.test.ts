@@ -253,11 +253,10 @@ test("a range that is too long to keep is not read to the limit first", async ()
   const value = "v".repeat(5_000);
   const count = (1.5 * limits.answerKeptBytesMax) / value.length;
   for (let number = 0; number < count; number++) store.put(put(`k${number}`, value));
-  const take = vi.spyOn(RangeEncoder.prototype, "take");
+  using take = vi.spyOn(RangeEncoder.prototype, "take");
   const by = { caller: patientClient, call: patientCall };
   ((await rangeInSlices(memberOf(store), range("k", "l"), by)) as LongMessage).close();
   expect(take.mock.calls.length * value.length).toBeLessThan(limits.answerKeptBytesMax / 2);
-  take.mockRestore();
 });
 
 test("a transaction that only reads sees one revision, however many keys it compares and returns", async () => {

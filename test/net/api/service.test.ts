@@ -24,19 +24,17 @@ import { clusterMethods } from "../../../src/net/api/cluster.js";
 import { grpcHealthMethods, ServingStatus } from "../../../src/net/api/grpc-health.js";
 import { createGateway } from "../../../src/net/api/json/gateway.js";
 import { kvMethods } from "../../../src/net/api/kv/kv.js";
-import { LeaderLoss } from "../../../src/net/api/leader-loss.js";
 import { leaseMethods } from "../../../src/net/api/lease/lease.js";
 import { electionMethods } from "../../../src/net/api/locks/election.js";
 import { lockMethods } from "../../../src/net/api/locks/lock.js";
 import { maintenanceMethods } from "../../../src/net/api/maintenance/maintenance.js";
-import { type ServiceMethod, type UnaryService, withStandardChecks } from "../../../src/net/api/service.js";
+import type { ServiceMethod, UnaryService } from "../../../src/net/api/service.js";
 import { watchMethods } from "../../../src/net/api/watch/watch.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { LoggedRequestTimes, rangeDurations } from "../../../src/server/show-metrics.js";
 import { GrpcJsClient } from "../../http2/grpc-js-client.js";
 import { postJson } from "../../support/clients/http-post.js";
-import { freshAccess, identificationOf } from "../../support/fakes/access.js";
-import { patientCall } from "../../support/fakes/callers.js";
+import { patientCall, servedByVoter } from "../../support/fakes/callers.js";
 import { freshStore, put } from "../../support/fakes/mvcc.js";
 import { oneCluster, openGate } from "../../support/fakes/one-cluster.js";
 import { requestStream } from "../../support/fakes/request-stream.js";
@@ -56,24 +54,10 @@ const clock: Clock = {
 
 function serve(
   methods: readonly ServiceMethod[],
-  { isLearner = false, awaitsPromotion = false, isWithoutLeader = false }: Partial<Member["cluster"]> = {},
+  state: Partial<Member["cluster"]> = {},
   registry = new MetricRegistry(),
-): readonly RpcMethod[] {
-  const cluster = { isLearner, awaitsPromotion, isWithoutLeader, leader: 1n } as Member["cluster"];
-  const member = {
-    cluster,
-    identity: oneCluster,
-    gate: openGate,
-    access: freshAccess(),
-  } as unknown as Member;
-  const leaderLoss = new LeaderLoss({ electionMs: 1_000 }, { member, clock });
-  return withStandardChecks(methods, {
-    member,
-    identification: identificationOf(member),
-    clock,
-    leaderLoss,
-    registry,
-  });
+) {
+  return servedByVoter(methods, state, { clock, registry });
 }
 
 /** Calls a method with one encoded request. Resolves with the encoded responses. */

@@ -66,12 +66,8 @@ async function member(id: MemberId, options: MemberOptions = {}): Promise<Member
 /** Sends until the link is open. Earlier messages are dropped, as Raft expects. */
 async function sendUntilReceived(from: Member, to: Member, message: Message): Promise<Message> {
   const received = to.messages.take();
-  const timer = setInterval(() => from.links.send([message]), 10);
-  try {
-    return await received;
-  } finally {
-    clearInterval(timer);
-  }
+  using _timer = setInterval(() => from.links.send([message]), 10);
+  return await received;
 }
 
 /** Members 1 and 2, which know each other. Their links stand, each with both streams: without its own, a long message is lost. */

@@ -1,7 +1,7 @@
 /** The warning of a peer port that admits clients. If this fails, an operator relies on roles that every client can bypass. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, expect, onTestFinished, test, vi } from "vitest";
+import { afterAll, expect, test, vi } from "vitest";
 import { silentLogger } from "../../../src/base/logger.js";
 import { loadConfig } from "../../../src/server/flags/load-config.js";
 import { WatchedFiles } from "../../../src/server/tls/file-watch.js";
@@ -85,8 +85,7 @@ test.each([
   ["two CAs", other, undefined],
   ["one CA", root, shared],
 ])("a disk that does not answer changes no verdict: %s", async (_title, ofPeers, reason) => {
-  const refresh = vi.spyOn(WatchedFiles.prototype, "refresh").mockReturnValue(new Promise(() => {}));
-  onTestFinished(() => refresh.mockRestore());
+  using _refresh = vi.spyOn(WatchedFiles.prototype, "refresh").mockReturnValue(new Promise(() => {}));
   const { exposure, risk } = await watch([tls, clients(root), peers(ofPeers)]);
   expect(await Promise.all([exposure(), risk()])).toEqual([reason, reason]);
 });

@@ -122,16 +122,12 @@ test("members with self-signed certificates accept each other, even if other fla
   );
   const address = { url: "https://127.0.0.1:1", endpoint: "peer", alsoPlain: false } as const;
   const tls = listenTls(m1.peerTls, m1.tlsPolicy, address, { log, resolver: systemResolver });
-  const running = await startServer({ tls, endpoint: "peer" }, log);
-  try {
-    const channel = await openChannel(`127.0.0.1:${running.port}`, {
-      tls: await dialTls(m2.peerTls, m2.tlsPolicy, log)("127.0.0.1"),
-    });
-    const hello = Buffer.from("hello");
-    const answer = await channel.unary("/test.Test/Echo", hello, noDeadline);
-    expect(Buffer.from(answer)).toEqual(hello);
-    channel.close();
-  } finally {
-    await running.close();
-  }
+  await using running = await startServer({ tls, endpoint: "peer" }, log);
+  const channel = await openChannel(`127.0.0.1:${running.port}`, {
+    tls: await dialTls(m2.peerTls, m2.tlsPolicy, log)("127.0.0.1"),
+  });
+  const hello = Buffer.from("hello");
+  const answer = await channel.unary("/test.Test/Echo", hello, noDeadline);
+  expect(Buffer.from(answer)).toEqual(hello);
+  channel.close();
 });

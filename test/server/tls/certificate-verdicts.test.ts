@@ -7,7 +7,7 @@ import { writeFileSync } from "node:fs";
 import { Socket } from "node:net";
 import { join } from "node:path";
 import tls from "node:tls";
-import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
+import { afterEach, describe, expect, test, vi } from "vitest";
 import { type Logger, silentLogger } from "../../../src/base/logger.js";
 import { connectOptions, prepareTls } from "../../../src/client/connection/tls-settings.js";
 import { isValidForHost } from "../../../src/http2/tls/certificate-name.js";
@@ -162,8 +162,7 @@ test.each([
   ["only in the common name", "a.shop.test", [ext.names(loopback)]],
   ["behind a partial wildcard", "etcd-0.shop.test", [ext.names(dnsName("etcd-*.shop.test"))]],
 ])("a host that is %s keeps working, with one warning", async (_title, host, extensions) => {
-  const emitted = vi.spyOn(process, "emitWarning").mockReturnValue();
-  onTestFinished(() => emitted.mockRestore());
+  using emitted = vi.spyOn(process, "emitWarning").mockReturnValue();
   await listen([build({ name: "a.shop.test", issuer: root, extensions })], [root]);
   for (const tls of [await asMember(usual, [root], host), asClient([root], host)])
     expect([await call(tls), await call(tls)]).toEqual(["served", "served"]);

@@ -93,8 +93,7 @@ test("a renewed certificate whose name the other member does not allow is report
 });
 
 test("a certificate that the other member has revoked is reported", async () => {
-  const authority = makeAuthority();
-  onTestFinished(() => authority.close());
+  using authority = makeAuthority();
   const [first, second] = ["m1", "m2"].map((name) => authority.issue(name, "subjectAltName=IP:127.0.0.1"));
   const crl = authority.revoke([]);
   const [one, other] = [first!, second!].map(({ cert, key }) => ({

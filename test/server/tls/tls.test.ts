@@ -443,7 +443,7 @@ test("a member connects with its old certificate until the new key is there too"
 
 test("a member connects only to members whose certificates have an allowed name", async () => {
   writePair(server);
-  const running = await startServer({
+  await using running = await startServer({
     tls: listenTls(
       tlsConfig(),
       policy,
@@ -464,5 +464,4 @@ test("a member connects only to members whose certificates have an allowed name"
   };
   (await dial(["server"])).close();
   await expect(dial(["other"])).rejects.toThrow("client certificate authentication failed");
-  await running.close();
 });

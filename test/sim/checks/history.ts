@@ -242,9 +242,7 @@ export class History {
     this.newestRevision = revision;
     this.changes.set(revision, { index, changes });
     for (const { kind, key, keyValue, main, sub } of changes) {
-      const versions = this.versions.get(key) ?? [];
-      versions.push({ main, sub, pair: kind === "put" ? keyValue : undefined });
-      this.versions.set(key, versions);
+      this.versions.getOrInsert(key, []).push({ main, sub, pair: kind === "put" ? keyValue : undefined });
     }
   }
 }

@@ -132,8 +132,7 @@ export class MemberRouters {
     const { scheduler, network, coverage, dice } = this.deps;
     const to = this.deps.processes().find(({ machine }) => machine.id === id);
     if (to?.running === undefined) throw refusedStatus("nothing listens");
-    const here = this.forwarded.get(to) ?? new Set();
-    this.forwarded.set(to, here);
+    const here = this.forwarded.getOrInsert(to, new Set());
     const openStream: GrpcChannel["openStream"] = (path, metadata, events) => {
       const answer = (failure: RpcStatus | undefined): void => {
         if (failure === undefined) events.onMessage(emptyBytes);

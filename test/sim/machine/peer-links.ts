@@ -88,9 +88,7 @@ export class PeerLinks implements Links {
       if (!this.peers.has(message.to) && !this.met.has(message.to)) continue;
       this.sent(message);
       this.route(message.to).sent(message);
-      const batch = batches.get(message.to) ?? [];
-      batch.push(encodeMessage(message));
-      batches.set(message.to, batch);
+      batches.getOrInsert(message.to, []).push(encodeMessage(message));
     }
     for (const [to, batch] of batches) this.network.send(this.process, to, batch, this.route(to).current);
   }

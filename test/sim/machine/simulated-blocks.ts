@@ -49,8 +49,7 @@ export class SimulatedBlocks implements BlockDisk {
     if (this.conditions.full) throw new DiskFailure("ENOSPC: no space left on device");
     const { names } = this.directory;
     for (const { file, offset, parts } of writes) {
-      const target = names.get(String(file)) ?? new SimulatedFile(0);
-      names.set(String(file), target);
+      const target = names.getOrInsertComputed(String(file), () => new SimulatedFile(0));
       let position = offset;
       for (const part of parts) {
         target.write(part, position);

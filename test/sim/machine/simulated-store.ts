@@ -12,6 +12,7 @@ import type {
   StoreOperation,
 } from "../../../src/storage/leveldb/level/ordered-store.js";
 import type { Dice } from "../../support/dice.js";
+import { sortedKeys } from "../../support/fakes/memory-ordered-store.js";
 import { DiskFailure } from "../checks/violation.js";
 import { type DiskConditions, SimulatedBlocks, type Sleep } from "./simulated-blocks.js";
 import { Directory } from "./simulated-files.js";
@@ -164,10 +165,4 @@ function applied(content: Content, batch: Batch): Content {
     else changed.set(key, value);
   }
   return changed;
-}
-
-function sortedKeys(content: Content, range: KeyRange): string[] {
-  const from = bytesToLatin1(range.from);
-  const to = bytesToLatin1(range.to);
-  return [...content.keys()].filter((key) => key >= from && key < to).sort();
 }

@@ -68,8 +68,7 @@ export class Wires {
   reach(seat: Seat, url: string, timeoutMs: number): Promise<MemberProcess | undefined> {
     const { link, serverAt, siteOf } = this.deps;
     const to = siteOf(url);
-    const known = this.connected.get(seat) ?? new Map();
-    this.connected.set(seat, known);
+    const known = this.connected.getOrInsert(seat, new Map());
     const standing = known.get(url);
     if (standing?.server.process.alive === true && (to === seat.site || standing.epoch === link.epoch))
       return Promise.resolve(standing.server.process);

@@ -2,9 +2,15 @@
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { connect } from "../../../src/client/index.js";
+import { deferred } from "../../support/cleanup.js";
 import { run } from "../../support/fakes/fake-host.js";
 import { run as runProgram } from "../../support/made-once.js";
-import { clientEndpoint, planCluster, startMember } from "../../support/processes/cluster.js";
+import {
+  clientEndpoint,
+  planCluster,
+  type RunningMember,
+  startMember,
+} from "../../support/processes/cluster.js";
 import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { etcdBinary, findProgram, requireOurBinary } from "../../support/processes/server-binary.js";
 import { goTool, pinnedEtcdBinary } from "../../support/tools/go-tools.js";
@@ -34,54 +40,45 @@ describe("a backup of an etcd cluster", () => {
     test(titleOf(source), async () => {
       const etcd = await find();
       if ("missing" in etcd) throw new Error(etcd.missing);
-      const old = await ProcessCluster.start(etcd, { count: 1 });
+      await using old = await ProcessCluster.start(etcd, { count: 1 });
       await using target = await planCluster(3);
       const file = join(target.directory.path, "backup.db");
-      const client = connect({ endpoints: old.endpoints });
-      const running = [];
-      try {
-        await fill(client);
-        const before = await contentOf(client);
-        await addUsers(await goTool("etcdctl"), old.endpoints[0]!);
-        const at = ["--endpoints", old.endpoints[0]!, "--user", "root:secret", "--dial-timeout=5m"];
-        await succeed("snapshot", "save", file, ...at);
-        const status = await succeed("snapshot", "status", file, "-w", "json");
-        const etcdutl = await goTool("etcdutl");
-        expect(status.trim()).toBe(
-          await runProgram(etcdutl, ["snapshot", "status", file, "-w", "json"], "."),
-        );
-        const peers = target.members
-          .map(({ name, peerPort }) => `${name}=http://127.0.0.1:${peerPort}`)
-          .join();
-        for (const { name, dataDir, peerPort } of target.members) {
-          const own = [
-            "--name",
-            name,
-            "--data-dir",
-            dataDir,
-            `--initial-advertise-peer-urls=http://127.0.0.1:${peerPort}`,
-          ];
-          // The members start with the usual flags, which have no token.
-          const token = "--initial-cluster-token=restored";
-          await succeed("snapshot", "restore", file, ...own, "--initial-cluster", peers, token);
-        }
-        for (const member of target.members) {
-          running.push(startMember(requireOurBinary(), member, { members: target.members, extraArgs: [] }));
-        }
-        await Promise.all(running.map((member) => member.healthy()));
-        for (const member of target.members) {
-          await using moved = connect({ endpoints: [clientEndpoint(member)], auth: root });
-          expect(await contentOf(moved)).toEqual(before);
-          await expectUsers(clientEndpoint(member));
-        }
-        await using moved = connect({ endpoints: target.members.map(clientEndpoint), auth: root });
-        const { header } = await moved.kv.put("goes on", "yes");
-        expect(header!.revision).toBe(before.revision + 1n);
-      } finally {
-        await client.close();
-        await Promise.all(running.map((member) => member.process.kill()));
-        await old.destroy();
+      await using client = connect({ endpoints: old.endpoints });
+      const running: RunningMember[] = [];
+      await using _running = deferred(() => Promise.all(running.map((member) => member.process.kill())));
+      await fill(client);
+      const before = await contentOf(client);
+      await addUsers(await goTool("etcdctl"), old.endpoints[0]!);
+      const at = ["--endpoints", old.endpoints[0]!, "--user", "root:secret", "--dial-timeout=5m"];
+      await succeed("snapshot", "save", file, ...at);
+      const status = await succeed("snapshot", "status", file, "-w", "json");
+      const etcdutl = await goTool("etcdutl");
+      expect(status.trim()).toBe(await runProgram(etcdutl, ["snapshot", "status", file, "-w", "json"], "."));
+      const peers = target.members.map(({ name, peerPort }) => `${name}=http://127.0.0.1:${peerPort}`).join();
+      for (const { name, dataDir, peerPort } of target.members) {
+        const own = [
+          "--name",
+          name,
+          "--data-dir",
+          dataDir,
+          `--initial-advertise-peer-urls=http://127.0.0.1:${peerPort}`,
+        ];
+        // The members start with the usual flags, which have no token.
+        const token = "--initial-cluster-token=restored";
+        await succeed("snapshot", "restore", file, ...own, "--initial-cluster", peers, token);
       }
+      for (const member of target.members) {
+        running.push(startMember(requireOurBinary(), member, { members: target.members, extraArgs: [] }));
+      }
+      await Promise.all(running.map((member) => member.healthy()));
+      for (const member of target.members) {
+        await using moved = connect({ endpoints: [clientEndpoint(member)], auth: root });
+        expect(await contentOf(moved)).toEqual(before);
+        await expectUsers(clientEndpoint(member));
+      }
+      await using moved = connect({ endpoints: target.members.map(clientEndpoint), auth: root });
+      const { header } = await moved.kv.put("goes on", "yes");
+      expect(header!.revision).toBe(before.revision + 1n);
     });
   }
 });

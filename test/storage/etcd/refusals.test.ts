@@ -123,7 +123,7 @@ describe("snapshot restore refuses", () => {
     const path = join(directory.path, "file.db");
     await writeFile(path, content);
     const file = new EtcdFile(path);
-    const left = await makeTempDir("left");
+    await using left = await makeTempDir("left");
     // The files as they would be after a kill.
     const interrupted = restoreMember(file, flags, async () => {
       await cp(dataDir.path, left.path, { recursive: true });
@@ -138,11 +138,10 @@ describe("snapshot restore refuses", () => {
     expect(await readdir(left.path)).toEqual(["member"]);
     expect(prepareDataDir(left.path, silentLogger)).toBe("member");
     await dataDir.remove();
-    await left.remove();
   });
 
   test("a directory that is not empty, and leaves it as it is", async () => {
-    const used = await makeTempDir("used");
+    await using used = await makeTempDir("used");
     await writeFile(join(used.path, "notes"), "mine");
     await mkdir(join(used.path, "wal"));
     const file = withSha256(writeDatabase(sound));
@@ -151,7 +150,6 @@ describe("snapshot restore refuses", () => {
     const wal = join(used.path, "wal");
     expect(await restore(file, "--wal-dir", wal)).toBe(`1 Error: wal-dir ${JSON.stringify(wal)} exists`);
     expect(await readFile(join(used.path, "notes"), "utf8")).toBe("mine");
-    await used.remove();
   });
 });
 
@@ -163,12 +161,11 @@ test("a sound snapshot is restored into a directory that only its owner can read
 });
 
 test("a snapshot is restored to the root of a new volume, which has a folder of the file system", async () => {
-  const volume = await makeTempDir("volume");
+  await using volume = await makeTempDir("volume");
   await mkdir(join(volume.path, "lost+found"));
   const file = withSha256(writeDatabase(sound));
   expect(await on(file, "snapshot restore", "--data-dir", volume.path)).toBe("0 ");
   expect((await readdir(volume.path)).sort()).toEqual(["lost+found", "member"]);
-  await volume.remove();
 });
 
 test("snapshot status and hashkv refuse what they cannot read", async () => {

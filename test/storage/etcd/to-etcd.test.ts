@@ -22,40 +22,34 @@ describe("a backup of a quorate cluster", () => {
     const etcd = await pinnedEtcdBinary();
     if ("missing" in etcd) throw new Error(etcd.missing);
     const etcdutl = await goTool("etcdutl");
-    const ours = await ProcessCluster.start(requireOurBinary(), { count: 1 });
+    await using ours = await ProcessCluster.start(requireOurBinary(), { count: 1 });
     await using target = await planCluster(1);
     const [member] = target.members;
     const here = target.directory.path;
-    const client = connect({ endpoints: ours.endpoints });
-    const moved = connect({ endpoints: [clientEndpoint(member!)], auth: root });
-    try {
-      await fill(client);
-      const before = await contentOf(client);
-      await addUsers(await goTool("etcdctl"), ours.endpoints[0]!);
-      for (const etcdctl of [debian, await goTool("etcdctl")]) {
-        const file = join(here, `${before.revision}.db`);
-        const source = ["--endpoints", ours.endpoints[0]!, "--user", "root:secret"];
-        await run(etcdctl, [...source, "snapshot", "save", file], here);
-        const status = JSON.parse(await run(etcdutl, ["snapshot", "status", file, "-w", "json"], here));
-        expect(status).toMatchObject({ revision: Number(before.revision), totalKey: before.pairs.length });
-      }
-      const peer = `http://127.0.0.1:${member!.peerPort}`;
-      const place = ["--data-dir", member!.dataDir, "--name", member!.name];
-      const cluster = ["--initial-cluster", `${member!.name}=${peer}`, "--initial-advertise-peer-urls", peer];
+    await using client = connect({ endpoints: ours.endpoints });
+    await using moved = connect({ endpoints: [clientEndpoint(member!)], auth: root });
+    await fill(client);
+    const before = await contentOf(client);
+    await addUsers(await goTool("etcdctl"), ours.endpoints[0]!);
+    for (const etcdctl of [debian, await goTool("etcdctl")]) {
       const file = join(here, `${before.revision}.db`);
-      await run(etcdutl, ["snapshot", "restore", file, ...place, ...cluster], here);
-      await using running = startMember(etcd, member!, { members: target.members, extraArgs: [] });
-      await running.healthy();
-      expect(await contentOf(moved)).toEqual(before);
-      await expectUsers(clientEndpoint(member!));
-      // etcd changes pages that we wrote.
-      await moved.kv.delete("", { prefix: true });
-      await moved.kv.compact(before.revision + 1n, { physical: true });
-      expect((await moved.kv.get("", { prefix: true })).count).toBe(0n);
-    } finally {
-      await client.close();
-      await moved.close();
-      await ours.destroy();
+      const source = ["--endpoints", ours.endpoints[0]!, "--user", "root:secret"];
+      await run(etcdctl, [...source, "snapshot", "save", file], here);
+      const status = JSON.parse(await run(etcdutl, ["snapshot", "status", file, "-w", "json"], here));
+      expect(status).toMatchObject({ revision: Number(before.revision), totalKey: before.pairs.length });
     }
+    const peer = `http://127.0.0.1:${member!.peerPort}`;
+    const place = ["--data-dir", member!.dataDir, "--name", member!.name];
+    const cluster = ["--initial-cluster", `${member!.name}=${peer}`, "--initial-advertise-peer-urls", peer];
+    const file = join(here, `${before.revision}.db`);
+    await run(etcdutl, ["snapshot", "restore", file, ...place, ...cluster], here);
+    await using running = startMember(etcd, member!, { members: target.members, extraArgs: [] });
+    await running.healthy();
+    expect(await contentOf(moved)).toEqual(before);
+    await expectUsers(clientEndpoint(member!));
+    // etcd changes pages that we wrote.
+    await moved.kv.delete("", { prefix: true });
+    await moved.kv.compact(before.revision + 1n, { physical: true });
+    expect((await moved.kv.get("", { prefix: true })).count).toBe(0n);
   });
 });

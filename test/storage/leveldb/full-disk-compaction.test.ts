@@ -111,7 +111,7 @@ test("revisions that were written together are dropped without a free byte", asy
 });
 
 test("a defragmentation that cannot erase everything says so", async () => {
-  const warn = vi.spyOn(deps.logger, "warn");
+  using warn = vi.spyOn(deps.logger, "warn");
   const { store, disk, compact } = await storeWith(0);
   await compact(({ main }) => main % 2 > 0);
   await store.defragment();
@@ -123,5 +123,4 @@ test("a defragmentation that cannot erase everything says so", async () => {
     { reason: "the disk is too full" },
     { reason: "a snapshot or a hash is being read" },
   ]);
-  warn.mockRestore();
 });

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { SegmentFile } from "../../../src/storage/wal/segment-file.js";
 import * as parts from "../../../src/storage/write-parts.js";
+import { deferred } from "../../support/cleanup.js";
 import { makeTempDir } from "../../support/temp-dir.js";
 
 async function syncsEachWrite(descriptor: number): Promise<boolean> {
@@ -16,12 +17,9 @@ test.runIf(process.platform === "linux")("the kernel syncs a durable write, and 
   await using directory = await makeTempDir("segment-file");
   const file = await SegmentFile.create(join(directory.path, "segment"), 4_096);
   using writeParts = vi.spyOn(parts, "writeParts");
-  try {
-    await file.writeDurably([Uint8Array.of(1)], 0);
-    await file.write([Uint8Array.of(2)], 1);
-    const descriptors = writeParts.mock.calls.map(([descriptor]) => descriptor);
-    expect(await Promise.all(descriptors.map(syncsEachWrite))).toEqual([true, false]);
-  } finally {
-    await file.close();
-  }
+  await using _file = deferred(() => file.close());
+  await file.writeDurably([Uint8Array.of(1)], 0);
+  await file.write([Uint8Array.of(2)], 1);
+  const descriptors = writeParts.mock.calls.map(([descriptor]) => descriptor);
+  expect(await Promise.all(descriptors.map(syncsEachWrite))).toEqual([true, false]);
 });

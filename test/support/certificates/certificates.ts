@@ -1,6 +1,6 @@
 /** Creates certificates for tests with openssl: an authority, a server for 127.0.0.1, and a client named "alice". */
 import { execFile, execFileSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempDisposableSync, readFileSync, writeFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -58,7 +58,7 @@ export async function writeTlsFiles(directory: string): Promise<TlsFiles> {
   };
 }
 
-export interface Authority {
+export interface Authority extends Disposable {
   readonly ca: Buffer;
   /**
    * Signs a certificate for "CN=<name>", or for a whole subject such as "/O=clients"; `extension` is a line of an openssl extension file. It expires after `days`, which
@@ -87,8 +87,8 @@ const newKey = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-n
 
 /** Makes a root authority, or one with a certificate that another authority has issued. */
 export function makeAuthority(issued?: KeyPair): Authority {
-  const folder = mkdtempSync(join(tmpdir(), "transport-tls-"));
-  const at = (name: string): string => join(folder, name);
+  const folder = mkdtempDisposableSync(join(tmpdir(), "transport-tls-"));
+  const at = (name: string): string => join(folder.path, name);
   const openssl = (...args: string[]): void => {
     execFileSync("openssl", args, { stdio: "ignore" });
   };
@@ -106,7 +106,7 @@ export function makeAuthority(issued?: KeyPair): Authority {
     default_md: "sha256",
     default_crl_days: "2",
     serial: at("serial"),
-    new_certs_dir: folder,
+    new_certs_dir: folder.path,
     policy: "names",
     unique_subject: "no",
   };
@@ -154,17 +154,14 @@ export function makeAuthority(issued?: KeyPair): Authority {
       openssl("ca", "-config", at("ca.cnf"), "-gencrl", "-out", at("crl"));
       return readFileSync(at("crl"));
     },
-    close: () => rmSync(folder, { recursive: true }),
+    close: folder.remove,
+    [Symbol.dispose]: folder.remove,
   };
 }
 
 export function makeCertificates(): Certificates {
-  const authority = makeAuthority();
-  try {
-    const server = authority.issue("server", "subjectAltName=IP:127.0.0.1,DNS:localhost");
-    const client = authority.issue("alice", "extendedKeyUsage=clientAuth");
-    return { ca: authority.ca, server, client };
-  } finally {
-    authority.close();
-  }
+  using authority = makeAuthority();
+  const server = authority.issue("server", "subjectAltName=IP:127.0.0.1,DNS:localhost");
+  const client = authority.issue("alice", "extendedKeyUsage=clientAuth");
+  return { ca: authority.ca, server, client };
 }

@@ -159,13 +159,9 @@ export class RenewableCertificates {
 
 /** Writes in two chunks, as a slow copy does. */
 async function copyOver(path: string, content: Buffer): Promise<void> {
-  const file = await open(path, "w");
-  try {
-    const half = content.length >> 1;
-    await file.write(content.subarray(0, half));
-    await delay(pieceGapMs);
-    await file.write(content.subarray(half));
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, "w");
+  const half = content.length >> 1;
+  await file.write(content.subarray(0, half));
+  await delay(pieceGapMs);
+  await file.write(content.subarray(half));
 }

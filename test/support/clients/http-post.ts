@@ -4,7 +4,9 @@ import { connect as connectPlain } from "node:net";
 import { text } from "node:stream/consumers";
 import { connect as connectSecure } from "node:tls";
 import type { TlsFiles } from "../certificates/certificates.js";
+import { deferred } from "../cleanup.js";
 import { readClient } from "./http-get.js";
+import { responseTo } from "./response-to.js";
 
 export interface PostOptions {
   readonly headers?: Readonly<Record<string, string>>;
@@ -21,15 +23,8 @@ export interface PostOptions {
 /** Sends an HTTP/1.1 POST. Resolves with the response's head; the caller must read the body. */
 export function openPost(url: string, body: string, options: PostOptions = {}): Promise<IncomingMessage> {
   const { headers, tls, signal, agent = false, pem = tls && readClient(tls) } = options;
-  return new Promise((resolve, reject) => {
-    const request = (pem === undefined ? plain : secure)(
-      url,
-      { agent, method: "POST", headers, signal, ...pem },
-      resolve,
-    );
-    request.once("error", reject);
-    request.end(body);
-  });
+  const send = pem === undefined ? plain : secure;
+  return responseTo(send(url, { agent, method: "POST", headers, signal, ...pem }).end(body));
 }
 
 /** Sends a POST and returns the status and the whole body, which must be JSON. */
@@ -51,30 +46,27 @@ export async function* httpChunks(url: string, body: string, tls?: TlsFiles): As
   const options = { host, port: Number(port) };
   const socket =
     tls === undefined ? connectPlain(options) : connectSecure({ ...options, ...readClient(tls) });
-  try {
-    socket.write(
-      `POST ${pathname} HTTP/1.1\r\nHost: ${host}\r\nContent-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`,
-    );
-    let received = "";
-    let isInBody = false;
-    for await (const bytes of socket.setEncoding("latin1")) {
-      received += bytes;
-      const headEnd = isInBody ? 0 : received.indexOf("\r\n\r\n") + 4;
-      if (headEnd === 3) continue;
-      received = received.slice(headEnd);
-      isInBody = true;
-      for (;;) {
-        const [size = ""] = /^[0-9a-f]+\r\n/.exec(received) ?? [];
-        const end = size.length + Number.parseInt(size, 16);
-        if (size === "" || received.length < end + 2) break;
-        const chunk = received.slice(size.length, end);
-        if (chunk === "") return;
-        received = received.slice(end + 2);
-        if (chunk !== "\n") yield chunk;
-      }
+  await using _socket = deferred(() => socket.destroy());
+  socket.write(
+    `POST ${pathname} HTTP/1.1\r\nHost: ${host}\r\nContent-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`,
+  );
+  let received = "";
+  let isInBody = false;
+  for await (const bytes of socket.setEncoding("latin1")) {
+    received += bytes;
+    const headEnd = isInBody ? 0 : received.indexOf("\r\n\r\n") + 4;
+    if (headEnd === 3) continue;
+    received = received.slice(headEnd);
+    isInBody = true;
+    for (;;) {
+      const [size = ""] = /^[0-9a-f]+\r\n/.exec(received) ?? [];
+      const end = size.length + Number.parseInt(size, 16);
+      if (size === "" || received.length < end + 2) break;
+      const chunk = received.slice(size.length, end);
+      if (chunk === "") return;
+      received = received.slice(end + 2);
+      if (chunk !== "\n") yield chunk;
     }
-  } finally {
-    socket.destroy();
   }
 }
 

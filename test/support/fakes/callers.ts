@@ -36,22 +36,26 @@ export const patientCall: CallContext = {
 /** For handlers that are called directly: users do not change. */
 export const sameCaller: RecheckCaller<unknown> = (_request, caller) => caller;
 
-/** The methods as a member with a vote serves them, which knows a leader. */
-export function servedByVoter(methods: readonly ServiceMethod[]): readonly RpcMethod[] {
-  const cluster = { isLearner: false, isWithoutLeader: false, leader: 1n } as Member["cluster"];
+/** The methods as a member with a vote serves them, which knows a leader. `state` says what is different. */
+export function servedByVoter(
+  methods: readonly ServiceMethod[],
+  state: Partial<Member["cluster"]> = {},
+  { clock = nodeClock, registry = new MetricRegistry() } = {},
+): readonly RpcMethod[] {
+  const cluster = { isLearner: false, isWithoutLeader: false, leader: 1n, ...state } as Member["cluster"];
   const member = {
     cluster,
     identity: oneCluster,
     gate: openGate,
     access: freshAccess(),
   } as unknown as Member;
-  const leaderLoss = new LeaderLoss({ electionMs: 1_000 }, { member, clock: nodeClock });
+  const leaderLoss = new LeaderLoss({ electionMs: 1_000 }, { member, clock });
   return withStandardChecks(methods, {
     member,
     identification: identificationOf(member),
-    clock: nodeClock,
+    clock,
     leaderLoss,
-    registry: new MetricRegistry(),
+    registry,
   });
 }
 

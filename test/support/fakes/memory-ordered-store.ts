@@ -134,7 +134,7 @@ function applied(content: Content, operations: readonly StoreOperation[]): Conte
   return changed;
 }
 
-function sortedKeys(content: Content, range: KeyRange): string[] {
+export function sortedKeys(content: ReadonlyMap<string, unknown>, range: KeyRange): string[] {
   const from = bytesToLatin1(range.from);
   const to = bytesToLatin1(range.to);
   return [...content.keys()].filter((key) => key >= from && key < to).sort();

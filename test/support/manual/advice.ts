@@ -38,7 +38,7 @@ export async function advised(
 }
 
 function patternOf(phrase: string): RegExp {
-  return new RegExp(phrase.replace(/[$()*+.?[\\\]^{|}]/g, "\\$&").replaceAll("…", ".*?"));
+  return new RegExp(RegExp.escape(phrase).replaceAll("…", ".*?"));
 }
 
 /** What `quorate why` says there, with a line for each text and each piece of advice. */

@@ -89,7 +89,7 @@ export const staticTls = {
   alsoPlain: false,
 } as const;
 
-export interface TestServer {
+export interface TestServer extends AsyncDisposable {
   readonly server: GrpcServer;
   readonly port: number;
   close(): Promise<void>;
@@ -105,7 +105,8 @@ export async function startServer(
     { log, memory: memoryOfProcess() },
   );
   const { port } = await server.listen({ host: "127.0.0.1", port: 0 });
-  return { server, port, close: () => server.close({ graceMs: 0 }) };
+  const close = () => server.close({ graceMs: 0 });
+  return { server, port, close, [Symbol.asyncDispose]: close };
 }
 
 interface RawFrame {

@@ -82,12 +82,8 @@ export class TestProcess implements AsyncDisposable {
   /** Ends the process with SIGTERM, and with SIGKILL after `graceMs`. */
   async stop(graceMs: number): Promise<ProcessExit> {
     this.signal("SIGTERM");
-    const timer = setTimeout(() => this.signal("SIGKILL"), graceMs);
-    try {
-      return await this.exited;
-    } finally {
-      clearTimeout(timer);
-    }
+    using _timer = setTimeout(() => this.signal("SIGKILL"), graceMs);
+    return await this.exited;
   }
 
   async kill(): Promise<ProcessExit> {
@@ -112,11 +108,7 @@ export async function runToEnd(
   options: SpawnOptions & { readonly timeoutMs?: number } = {},
 ): Promise<FinishedProcess> {
   const started = new TestProcess(command, args, options);
-  const timer = setTimeout(() => started.signal("SIGKILL"), options.timeoutMs ?? patienceMs);
-  try {
-    const exit = await started.exited;
-    return { ...exit, stdout: started.stdout.text, stderr: started.stderr.text };
-  } finally {
-    clearTimeout(timer);
-  }
+  using _timer = setTimeout(() => started.signal("SIGKILL"), options.timeoutMs ?? patienceMs);
+  const exit = await started.exited;
+  return { ...exit, stdout: started.stdout.text, stderr: started.stderr.text };
 }

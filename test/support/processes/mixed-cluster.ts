@@ -2,6 +2,7 @@
 import type { AuthOptions, QuorateClient } from "../../../src/client/index.js";
 import { AuthenticateRequest, AuthenticateResponse } from "../../../src/gen/etcdserver.js";
 import { exchange } from "../../../src/net/etcd-peer/exchange.js";
+import { deferred } from "../cleanup.js";
 import { readClient } from "../clients/http-get.js";
 import { noDeadline, openChannel } from "../clients/open-channel.js";
 import { openRequest, openRequestWith } from "../clients/open-request.js";
@@ -89,13 +90,10 @@ export async function tokenFrom(
   user: { readonly user: string; readonly password: string },
 ): Promise<string> {
   const channel = await openChannel(clientEndpoint(member), { tls: member.tls && readClient(member.tls) });
-  try {
-    const request = AuthenticateRequest.encode({ name: user.user, password: user.password }).finish();
-    const answer = await channel.unary("/etcdserverpb.Auth/Authenticate", request, noDeadline);
-    return AuthenticateResponse.decode(answer).token;
-  } finally {
-    channel.close();
-  }
+  await using _channel = deferred(() => channel.close());
+  const request = AuthenticateRequest.encode({ name: user.user, password: user.password }).finish();
+  const answer = await channel.unary("/etcdserverpb.Auth/Authenticate", request, noDeadline);
+  return AuthenticateResponse.decode(answer).token;
 }
 
 /** What etcd's corruption checks read of a member: its hash at a revision. Waits until the member has that revision. */

@@ -413,7 +413,7 @@ describe("one write for many watches with overlapping ranges", () => {
 
   test("moves each watch a few times, however often its client pauses", () => {
     const { bench, client } = crowded();
-    const add = vi.spyOn(WatchIndex.prototype, "add");
+    using add = vi.spyOn(WatchIndex.prototype, "add");
     putAll(bench, "x");
     while (client.received.length < count) {
       client.read();
@@ -421,7 +421,6 @@ describe("one write for many watches with overlapping ranges", () => {
       bench.settle();
     }
     expect(add.mock.calls.length).toBeLessThan(5 * count);
-    add.mockRestore();
   });
 });
 

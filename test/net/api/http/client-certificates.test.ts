@@ -5,6 +5,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { request } from "node:https";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { utf8Bytes } from "../../../../src/base/bytes.js";
 import { newMessage } from "../../../../src/base/protobuf/new-message.js";
@@ -17,6 +18,7 @@ import { RangeRequest } from "../../../../src/gen/etcdserver.js";
 import { makeAuthority } from "../../../support/certificates/certificates.js";
 import { postJson } from "../../../support/clients/http-post.js";
 import { openChannel } from "../../../support/clients/open-channel.js";
+import { responseTo } from "../../../support/clients/response-to.js";
 import { TestWebSocket } from "../../../support/clients/web-socket.js";
 
 type Headers = Readonly<Record<string, string>>;
@@ -86,15 +88,12 @@ afterAll(async () => {
   removeTemporaryDirectory(directory);
 });
 
-function send(method: string, url: string, headers: Headers, pem = root) {
-  return new Promise<{ status: number; headers: object; text: string }>((resolve, reject) => {
-    const options = { method, headers, agent: false, ...pem, checkServerIdentity: () => undefined };
-    const asked = request(url, options, async (answer) => {
-      const text = (await answer.toArray()).join("");
-      resolve({ status: answer.statusCode!, headers: answer.headers, text });
-    });
-    asked.on("error", reject).end(method === "POST" ? '{"key":"YQ=="}' : undefined);
-  });
+async function send(method: string, url: string, headers: Headers, pem = root) {
+  const options = { method, headers, agent: false, ...pem, checkServerIdentity: () => undefined };
+  const answer = await responseTo(
+    request(url, options).end(method === "POST" ? '{"key":"YQ=="}' : undefined),
+  );
+  return { status: answer.statusCode!, headers: answer.headers, text: await text(answer) };
 }
 
 async function put(headers: Headers, { endpoint } = byDefault, pem = root): Promise<string> {

@@ -19,6 +19,7 @@ import {
 } from "../../../../src/net/api/http/handler.js";
 import type { Endpoint } from "../../../../src/net/api/http/health.js";
 import { noSites } from "../../../../src/net/api/http/site-guard.js";
+import { responseTo } from "../../../support/clients/response-to.js";
 import { startServer } from "../../../support/network/grpc-server.js";
 import { fakeMember, healthyState, type MemberState, timeout } from "./fake-member.js";
 
@@ -54,20 +55,16 @@ beforeEach(() => {
 });
 afterEach(() => new Promise((resolve) => server.close(resolve)));
 
-function call(path: string, method = "GET", headers: Readonly<Record<string, string>> = {}): Promise<Answer> {
+async function call(
+  path: string,
+  method = "GET",
+  headers: Readonly<Record<string, string>> = {},
+): Promise<Answer> {
   const { port } = server.address() as AddressInfo;
-  return new Promise((resolve, reject) => {
-    const outgoing = request({ host: "127.0.0.1", port, path, method, headers, agent: false }, (response) => {
-      response.setEncoding("utf8");
-      let body = "";
-      response.on("data", (text: string) => {
-        body += text;
-      });
-      response.on("end", () => resolve({ status: response.statusCode!, headers: response.headers, body }));
-    });
-    outgoing.on("error", reject);
-    outgoing.end();
-  });
+  const response = await responseTo(
+    request({ host: "127.0.0.1", port, path, method, headers, agent: false }).end(),
+  );
+  return { status: response.statusCode!, headers: response.headers, body: await text(response) };
 }
 
 const start = (changes: Partial<HttpOptions> = {}): Promise<void> =>
@@ -331,12 +328,11 @@ describe("methods and paths", () => {
     await start();
     expect((await call(`${target}%76ersion?x=1`)).body).toContain("etcdserver");
     expect((await call(`${target}%763/kv/put`, "POST")).body).toBe("gateway /v3/kv/put");
-    const both = await startServer({ http: createHttpHandler(fakeMember(state), registry, options) });
+    await using both = await startServer({ http: createHttpHandler(fakeMember(state), registry, options) });
     const session = connect(`http://127.0.0.1:${both.port}`);
     const [headers] = await once(session.request({ ":path": `${target}%76ersion` }), "response");
     expect(headers[":status"]).toBe(200);
     session.destroy();
-    await both.close();
   });
 
   test("a path that is not plain is redirected, and one that is malformed is refused", async () => {

@@ -14,8 +14,7 @@ import { memoryOfProcess } from "../../../../src/server/process/process-memory.j
 const { budget } = memoryOfProcess();
 
 test("a long body is refused although its connection held nothing before; short ones and deletes are served", async () => {
-  const server = await startServer();
-  onTestFinished(() => server.stop());
+  await using server = await startServer();
   using full = vi.spyOn(budget, "pressure", "get").mockReturnValue(Pressure.Full);
   const post = async (path: string, keyBytes: number): Promise<number> => {
     const body = JSON.stringify({ key: btoa("k".repeat(keyBytes)) });

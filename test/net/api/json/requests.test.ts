@@ -18,7 +18,10 @@ function bodyOf(...pieces: readonly string[]): HttpRequest {
 }
 
 async function idsOf(...pieces: readonly string[]): Promise<readonly bigint[]> {
-  return Array.fromAsync(readRequests(bodyOf(...pieces), type, textBytesMax), (bytes) => LeaseKeepAliveRequest.decode(bytes).ID);
+  return Array.fromAsync(
+    readRequests(bodyOf(...pieces), type, textBytesMax),
+    (bytes) => LeaseKeepAliveRequest.decode(bytes).ID,
+  );
 }
 
 describe("the requests of a body", () => {

@@ -33,10 +33,8 @@ class StrictMember {
     const { store, leases } = freshStore();
     leases.grant(lease);
     this.store = store;
-    let waiting = (): void => {};
-    this.waits = new Promise((resolve) => {
-      waiting = resolve;
-    });
+    const { promise, resolve: waiting } = Promise.withResolvers<void>();
+    this.waits = promise;
     const watch = () => {
       waiting();
       return { create: () => ({}), *close() {} };

@@ -117,8 +117,7 @@ test("a standby whose certificate is not that of an administrator cannot speak f
     "--standby-cert-file names a user with the role root",
   );
   // It is no denial: a client that knows the primary continues there.
-  const both = connect({ ...alice.options, endpoints: [standby.endpoint, primary.endpoint] });
-  onTestFinished(() => both.close());
+  await using both = connect({ ...alice.options, endpoints: [standby.endpoint, primary.endpoint] });
   for (const value of ["1", "2"]) await both.kv.put("a", value);
   const refusal = await standby
     .client(alice.options)

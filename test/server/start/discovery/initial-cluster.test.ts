@@ -9,6 +9,7 @@ import {
   verifyCluster,
   verifyUnique,
 } from "../../../../src/server/start/discovery/initial-cluster.js";
+import { deferred } from "../../../support/cleanup.js";
 import { DnsServer } from "../../../support/network/dns-server.js";
 
 async function configOf(...args: readonly string[]): Promise<ServerConfig> {
@@ -141,19 +142,16 @@ describe("initial members from DNS", () => {
     });
     const resolver = new Resolver();
     resolver.setServers([server.address]);
-    try {
-      const config = await configOf(
-        ...["--name=me", "--discovery-srv=example"],
-        "--initial-advertise-peer-urls=http://192.0.2.1:2381",
-      );
-      const dns = { resolveHost, resolveSrv: (name: string) => resolver.resolveSrv(name) };
-      expect(await discoverInitialCluster(config, dns, silentLogger)).toBe(
-        "0=https://m2.example:2380,me=http://m1.example:2381",
-      );
-      expect(server.asked).toEqual(["_etcd-server-ssl._tcp.example", "_etcd-server._tcp.example"]);
-    } finally {
-      server.close();
-    }
+    await using _server = deferred(() => server.close());
+    const config = await configOf(
+      ...["--name=me", "--discovery-srv=example"],
+      "--initial-advertise-peer-urls=http://192.0.2.1:2381",
+    );
+    const dns = { resolveHost, resolveSrv: (name: string) => resolver.resolveSrv(name) };
+    expect(await discoverInitialCluster(config, dns, silentLogger)).toBe(
+      "0=https://m2.example:2380,me=http://m1.example:2381",
+    );
+    expect(server.asked).toEqual(["_etcd-server-ssl._tcp.example", "_etcd-server._tcp.example"]);
   });
 
   const stripDot = (host: string): Promise<readonly string[]> => resolveHost(host.replace(/\.$/, ""));
