@@ -2,9 +2,11 @@
  * `bin/etcdctl`, `bin/etcdutl` and `bin/quorate` start this file. The build makes it a CommonJS module, which Node.js loads 8 ms
  * faster.
  */
+import { exitOnOldNode } from "../base/runtime/node-release.js";
 import { settleSignals } from "../base/runtime/signals.js";
 import { loadProgram } from "../server/process/load-program.js";
 
+exitOnOldNode();
 settleSignals();
 
 const { env } = process;

@@ -1,5 +1,5 @@
 import { execFile, execFileSync, spawnSync } from "node:child_process";
-import { closeSync, cpSync, openSync, renameSync, writeFileSync } from "node:fs";
+import { closeSync, cpSync, openSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { ServerCredentials } from "@grpc/grpc-js";
@@ -34,6 +34,20 @@ test("a full disk ends a command with an error", () => {
   });
   closeSync(full);
   expect([status, stderr]).toEqual([1, "Error: write standard output: no space left on device\n"]);
+});
+
+test.each(["etcd", "quorate"])("%s says in one sentence that Node.js is too old", (program) => {
+  const { engines } = JSON.parse(readFileSync(join(repositoryRoot, "package.json"), "utf8"));
+  const release = Number(engines.node.replace(">=", ""));
+  const older = `${release - 1}.9.0`;
+  const preload = join(folder, "older.cjs");
+  writeFileSync(preload, `Object.defineProperty(process.versions, "node", { value: "${older}" });`);
+  const { status, stderr } = spawnSync(join(repositoryRoot, "bin", program), ["--version"], {
+    env: { ...process.env, NODE_OPTIONS: `--require "${preload}"` },
+    encoding: "utf8",
+  });
+  const sentence = `quorate needs Node.js ${release} or newer, and ${process.execPath} is ${older}.\n`;
+  expect([status, stderr]).toEqual([1, sentence]);
 });
 
 test("a command runs without a code cache of its own release of Node.js", () => {

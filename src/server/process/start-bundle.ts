@@ -1,9 +1,11 @@
 /** `bin/etcd` starts this file. */
 import { createRequire } from "node:module";
 import { resetHeapLimitFlag } from "../../base/runtime/heap-limit-flag.js";
+import { exitOnOldNode } from "../../base/runtime/node-release.js";
 import { settleSignals } from "../../base/runtime/signals.js";
 import { loadProgram } from "./load-program.js";
 
+exitOnOldNode();
 settleSignals();
 resetHeapLimitFlag();
 
