@@ -2,12 +2,11 @@
  * The client's side of a TLS handshake. It uses only public APIs of Node.js and changes nothing global, because the client library runs
  * in its user's process. The caller gets the socket after the server is verified, so nothing is sent before that.
  */
-import { X509Certificate } from "node:crypto";
+import type { X509Certificate } from "node:crypto";
 import { type ClientRequest, type RequestOptions, request as requestHttp } from "node:http";
 import { connect as connectNet, isIP, type Socket } from "node:net";
 import { type ConnectionOptions, connect, type SecureContext, type TLSSocket } from "node:tls";
 import { whenConnected } from "../../base/dial.js";
-import { chainFault, sentChain } from "../../tls/certificate-chain.js";
 import { wrongHostError } from "../../tls/tls-error.js";
 import type { SocketAddress } from "../server/server-contract.js";
 import { alternativeNames, isValidForHost } from "./certificate-name.js";
@@ -29,14 +28,10 @@ export interface ServerTrust {
   /** Gets a sentence about a certificate that is accepted here, but that etcd would refuse. */
   readonly warn: (text: string) => void;
   /**
-   * A further check of a certificate that is trusted and valid for the host. Throws an Error to refuse it. `chain` gives the
-   * certificate and its issuers, and may be called once.
+   * A further check of a certificate that is trusted and valid for the host. Throws an Error to refuse it. The rest of the chain that
+   * the server has sent is its `issuerCertificate`.
    */
-  readonly admit?: (
-    certificate: X509Certificate,
-    chain: () => readonly X509Certificate[],
-    socket: TLSSocket,
-  ) => void;
+  readonly admit?: (certificate: X509Certificate, socket: TLSSocket) => void;
 }
 
 /** Wraps `ServerTrust.warn`, so that there is one warning for each host, not for each connection. */
@@ -55,7 +50,7 @@ export function clientTls({ context, trusted, warn, admit }: ServerTrust, host: 
   if (trusted === undefined) return { ...common, rejectUnauthorized: false };
   const verify = (socket: TLSSocket): void => {
     const certificate = socket.authorized
-      ? new X509Certificate(socket.getPeerCertificate().raw)
+      ? socket.getPeerX509Certificate()!
       : verifyAgain(socket, String(socket.authorizationError), trusted, "server");
     if (!isValidForHost(certificate, host, "etcd")) {
       if (!isValidForHost(certificate, host, "node"))
@@ -64,28 +59,9 @@ export function clientTls({ context, trusted, warn, admit }: ServerTrust, host: 
         `etcd would refuse the certificate of ${host}: the host matches only its common name or a partial wildcard. Add the host to its subjectAltName`,
       );
     }
-    admit?.(
-      certificate,
-      () => (socket.authorized ? verifiedChain(socket, trusted) : sentChain(certificate)),
-      socket,
-    );
+    admit?.(certificate, socket);
   };
   return { ...common, rejectUnauthorized: true, verify };
-}
-
-/**
- * The chain of a server that OpenSSL has accepted. Node.js 20 leaks 4 KiB at each `getPeerX509Certificate`, and a member dials every
- * second while it is refused. `getPeerCertificate` does not leak, but it links certificates by their names alone, so its path counts
- * only if it is valid.
- */
-function verifiedChain(socket: TLSSocket, trusted: readonly X509Certificate[]): readonly X509Certificate[] {
-  const linked = new Set([socket.getPeerCertificate(true)]);
-  // A root is its own issuer.
-  for (const { issuerCertificate } of linked) if (issuerCertificate) linked.add(issuerCertificate);
-  const path = [...linked].map(({ raw }) => new X509Certificate(raw));
-  return chainFault(path, trusted, "server") === undefined
-    ? path
-    : sentChain(socket.getPeerX509Certificate());
 }
 
 /** Makes the handshake on `socket`. If that fails or `signal` is aborted, the socket is destroyed. Errors: TlsSocketError. */

@@ -6,7 +6,7 @@ import { goList } from "../../base/go/format.js";
 import type { Logger } from "../../base/logger.js";
 import type { TlsListenOptions } from "../../http2/server/server-contract.js";
 import { type ClientTls, clientTls, oncePerText, type ServerTrust } from "../../http2/tls/client-tls.js";
-import { type ChainFault, chainFault } from "../../tls/certificate-chain.js";
+import { type ChainFault, chainFault, sentChain } from "../../tls/certificate-chain.js";
 import { chainError } from "../../tls/tls-error.js";
 import { ConfigError, orConfigError } from "../flags/config-error.js";
 import type { TlsPolicy } from "../flags/config-parts.js";
@@ -189,9 +189,9 @@ export function dialTls(
   ): Promise<ClientTls> => {
     const revocations = autoTls ? undefined : await latestRevocations();
     // The allowed names apply in both directions, like in etcd. So does the revocation list: a member sends its data to those it dials.
-    const admit: ServerTrust["admit"] = (certificate, chain, socket) => {
+    const admit: ServerTrust["admit"] = (certificate, socket) => {
       checkAllowed(certificate, tls);
-      revocations?.admit(chain(), socket);
+      revocations?.admit(sentChain(certificate), socket);
       verified?.(certificate);
     };
     return clientTls({ ...(await files.latest()), warn, admit }, host);
