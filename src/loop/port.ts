@@ -9,7 +9,7 @@ export interface LoopReadings {
   cpuWaitMs(): number;
   /** Time in which the loop had nothing to do. */
   idleMs(): number;
-  /** Always 0 where Node.js does not count turns. */
+  /** The number of turns so far. */
   turnCount(): number;
 }
 

@@ -21,8 +21,7 @@ export const processLoop = new Loop({
   },
   cpuWaitMs: cpuWaitReader(),
   idleMs: () => perfHooks.performance.nodeTiming.idleTime,
-  // Node.js 22 has it only from 22.8 on.
-  turnCount: () => perfHooks.performance.nodeTiming.uvMetricsInfo?.loopCount ?? 0,
+  turnCount: () => perfHooks.performance.nodeTiming.uvMetricsInfo.loopCount,
 });
 
 /** Reads the statistics of Linux' scheduler, in 5 µs. The first reading opens the file, which stays bound to this thread. */

@@ -7,7 +7,7 @@ import v8 from "node:v8";
 import threads, { type ResourceLimits } from "node:worker_threads";
 
 const mib = 1024 * 1024;
-/** V8's default for the young generation is up to 48 MiB with Node.js 20, and up to 192 MiB with Node.js 24. */
+/** V8's default for the young generation is up to 96 MiB. It changes between releases, so this is twice that. */
 const youngBytesMax = 192 * mib;
 /** Where V8 divides the heap by itself, also with --max-heap-size, the young generation is at most this part. */
 const youngPartMax = 1 / 10;
@@ -26,7 +26,7 @@ export function heapOptions(): HeapOptions {
   return {
     reportedBytes: v8.getHeapStatistics().heap_size_limit,
     flags: `${process.env.NODE_OPTIONS} ${process.execArgv.join(" ")}`,
-    systemBytes: Math.min(totalmem(), process.constrainedMemory?.() || Number.POSITIVE_INFINITY),
+    systemBytes: Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY),
     worker: threads.resourceLimits,
   };
 }

@@ -56,7 +56,8 @@ export function readSystemCas(environment: NodeJS.ProcessEnv, locations: CaLocat
   const texts = [
     files.map(textOf).find((text) => text !== undefined),
     ...folders.flatMap(filesIn).map(textOf),
-    ...(isChosen ? [] : casOfNode()),
+    // This list respects the options of the process, such as --use-system-ca.
+    ...(isChosen ? [] : tls.getCACertificates("default")),
     // Users of Node.js and of its gRPC library name further CAs in these two.
     textOf(environment.NODE_EXTRA_CA_CERTS ?? ""),
     textOf(environment.GRPC_DEFAULT_SSL_ROOTS_FILE_PATH ?? ""),
@@ -85,12 +86,6 @@ function filesIn(folder: string): string[] {
 /** OpenSSL finds certificates by links whose names are hashes. The files that they point to are in the same folder. */
 function isAlias(folder: string, entry: Dirent): boolean {
   return entry.isSymbolicLink() && !readlinkSync(join(folder, entry.name)).includes("/");
-}
-
-function casOfNode(): readonly string[] {
-  // Since Node.js 22.15 and 23.10. It respects the options of the process, such as --use-system-ca.
-  const { getCACertificates } = tls as { getCACertificates?: (type: "default") => string[] };
-  return getCACertificates?.("default") ?? tls.rootCertificates;
 }
 
 /** The CAs that TLS trusts if the user names a file with them. */

@@ -1,6 +1,6 @@
 /**
- * Many calls may share one abort signal. Node.js takes more than ten listeners of a signal for a memory leak and prints a warning,
- * so the client has only one at each signal.
+ * Many calls may share one abort signal. Node.js walks through all listeners of a signal to add or remove one, so there is
+ * only one at each signal.
  */
 const listenersOf = new WeakMap<AbortSignal, Set<() => void>>();
 
@@ -20,6 +20,11 @@ export function onAbort(signal: AbortSignal | undefined, listener: () => void): 
     signal.removeEventListener("abort", fire);
     listenersOf.delete(signal);
   };
+}
+
+/** A signal that is aborted with the first of the two, and for its reason. */
+export function eitherSignal(own: AbortSignal, given: AbortSignal | undefined): AbortSignal {
+  return given === undefined ? own : AbortSignal.any([given, own]);
 }
 
 function listenTo(signal: AbortSignal): Set<() => void> {

@@ -10,8 +10,6 @@ import { setFlagsFromString } from "node:v8";
 /** V8's default is 400. */
 const maglevCalls = 30;
 
-/** V8 counts calls since version 12 (Node.js 22). The threshold has no effect in a release whose Maglev is off. */
 export function optimizeEarly(): void {
-  if (Number.parseInt(process.versions.v8, 10) >= 12)
-    setFlagsFromString(`--invocation-count-for-maglev=${maglevCalls}`);
+  setFlagsFromString(`--invocation-count-for-maglev=${maglevCalls}`);
 }

@@ -1,11 +1,5 @@
 /**
- * Gain: an idle member holds 2 MB of garbage, not 16 MB, and keeps its compiled code. After a rest, the p99 from put to
- * event is 1.6 ms; forced collections make it 2.9 ms (at 500 puts a second).
- *
- * When a collection finds no live object of a class, V8 discards the hidden class and all code compiled for it. An idle
- * member has no requests in memory, so after a forced collection its next two thousand requests run slowly until V8 has
- * compiled that code again. V8 keeps the code only in a collection that it starts by itself, and not to save memory (its
- * memory reducer, which bin/etcd switches off).
+ * Gain: an idle member holds 2 MB of garbage, not 16 MB, and frees it without a long pause.
  *
  * Undocumented: at the end of a young-generation collection V8 checks whether it should start marking. With the flag
  * `--stress-incremental-marking` it always does, so we set that flag for a moment. Without it, V8 starts only if memory has
@@ -31,7 +25,7 @@ export function garbageCollector(): () => void {
 }
 
 /**
- * Returns V8's `gc`. Without options it frees all garbage before it returns, which pauses the process and discards compiled code.
+ * Returns V8's `gc`. Without options it frees all garbage before it returns, which pauses the process.
  * That is for exact figures: a collection in steps keeps whatever was allocated while it ran.
  *
  * V8 ends a process after four collections in close succession that leave 80 % of the heap in use. Near the limit its own follow that

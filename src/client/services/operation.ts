@@ -104,7 +104,6 @@ function known<Word extends string>(what: string, words: Readonly<Record<Word, u
 
 export function rangeRequest(key: BytesLike, options: GetOptions): RangeRequest {
   const big = (value: IntegerLike | undefined): bigint => BigInt(value ?? 0);
-  // Node.js 20 takes many times longer for an object that begins with a spread, and has more fields.
   const range = toKeyRange(key, options);
   return {
     key: range.key,

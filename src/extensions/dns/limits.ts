@@ -26,7 +26,7 @@ export const dnsLimits = {
   changeBytes: 100,
   /** JavaScript heap of the thread that answers DNS, in MiB: more than a container of 1 GiB admits, or at least 1.7 million records. */
   heapMibMax: 768,
-  /** The young generation of that heap: 8 MiB in use, 16 with Node.js 24. A flood of queries takes that at once, however full the container is. */
+  /** The young generation of that heap: 16 MiB in use. A flood of queries takes that at once, however full the container is. */
   youngMibMax: 12,
   /** Log lines about damaged DNS records in one minute. Then one line says how many more there were. */
   problemsLoggedMax: 20,

@@ -13,9 +13,9 @@ import { accountOf } from "../server/open-connections.js";
 
 const pipelines = new WeakMap<Socket, Pipeline>();
 
-/** Call it whenever Node.js's server has got the socket: it gets it again after an upgrade that is ignored. */
+/** Call it when Node.js's server has got the socket. */
 export function paceRequests(socket: Socket): void {
-  const pipeline = pipelines.get(socket) ?? new Pipeline(socket);
+  const pipeline = new Pipeline(socket);
   pipelines.set(socket, pipeline);
   parseInSteps(socket, (bytes) => pipeline.mayParse(bytes));
 }

@@ -4,22 +4,19 @@ import type { Socket } from "node:net";
 import { lingerThenDestroy } from "../fair-timer.js";
 
 /**
- * An option for an HTTP/1.1 server. Any other offer is ignored: Java's clients offer HTTP/2 with each first request. Node.js 24.9 and newer
- * serve such a request as one without the offer, and since Node.js 26 nobody else can, because the body no longer stays in the socket.
+ * An option for an HTTP/1.1 server. Any other offer is ignored: Java's clients offer HTTP/2 with each first request. Node.js
+ * serves such a request as one without the offer.
  */
 export const upgradeOnlyToWebSockets = { shouldUpgradeCallback: asksForWebSocket };
 
-/** Gives requests for a WebSocket to the handler of `http1`, with `openWebSocket`. `failed` gets an unexpected error, and closes the socket. */
+/**
+ * Gives requests for a WebSocket to the handler of `http1`, with `openWebSocket`. The server must have `upgradeOnlyToWebSockets`.
+ * `failed` gets an unexpected error, and closes the socket.
+ */
 export function offerWebSockets(http1: Server, failed: (error: unknown, socket: Socket) => void): void {
   http1.on("upgrade", (request: IncomingMessage, socket: Socket, rest: Buffer) => {
-    if (asksForWebSocket(request)) {
-      socket.unshift(rest);
-      offer(http1, request, socket).catch((error: unknown) => failed(error, socket));
-    } else {
-      // Only older releases of Node.js come here.
-      socket.unshift(Buffer.concat([headWithoutUpgrade(request), rest]));
-      http1.emit("connection", socket);
-    }
+    socket.unshift(rest);
+    offer(http1, request, socket).catch((error: unknown) => failed(error, socket));
   });
 }
 
@@ -51,12 +48,4 @@ function asksForWebSocket({ method, headers }: IncomingMessage): boolean {
     headers["sec-websocket-version"] === "13" &&
     headers["sec-websocket-key"] !== undefined
   );
-}
-
-function headWithoutUpgrade({ method, url, httpVersion, rawHeaders }: IncomingMessage): Buffer {
-  const lines = [`${method} ${url} HTTP/${httpVersion}`];
-  for (let at = 0; at < rawHeaders.length; at += 2) {
-    if (rawHeaders[at]!.toLowerCase() !== "upgrade") lines.push(`${rawHeaders[at]}: ${rawHeaders[at + 1]}`);
-  }
-  return Buffer.from(`${lines.join("\r\n")}\r\n\r\n`, "latin1");
 }

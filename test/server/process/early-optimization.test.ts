@@ -33,9 +33,9 @@ optimizeEarly();
 console.log(JSON.stringify([callsUntilOptimized(), usual]));
 `;
 
-it("V8 optimises a function after fewer calls, where it has Maglev", () => {
+it("V8 optimises a function after fewer calls", () => {
   // With --predictable, the counts are the same in each run.
   const args = ["--predictable", "--input-type=module", "--eval", script];
   const [early, usual] = JSON.parse(execFileSync(process.execPath, args, { encoding: "utf8" }));
-  expect(early < usual / 2).toBe(Number.parseInt(process.versions.node, 10) >= 24);
+  expect(early).toBeLessThan(usual / 2);
 });

@@ -101,50 +101,7 @@ describe("the idle collector", () => {
 
 const collectorModule = JSON.stringify(join(repositoryRoot, "dist/base/runtime/garbage-collector.js"));
 
-/**
- * Collects garbage in a program that has compiled code for a class but no objects of it any more. Returns V8's output.
- * Background marking is off: with it, V8 could finish a collection before it knows that the class is still in use.
- */
-function collectInProcess(collect: string): string {
-  const script = `
-    import { PerformanceObserver, constants } from "node:perf_hooks";
-    import { runInNewContext } from "node:vm";
-    import { garbageCollector } from ${collectorModule};
-    class Request { constructor(id) { this.id = id; this.next = id + 1; } }
-    let last;
-    const serve = (requests) => { let sum = 0; for (let id = 0; id < requests; id++) { last = new Request(id); sum += last.next; } return sum; };
-    const lasting = Array.from({ length: 500_000 }, (_, index) => ({ index }));
-    for (let turn = 0; turn < 5_000; turn++) serve(100);
-    last = undefined;
-    lasting.length = 400_000;
-    const collect = garbageCollector();
-    new PerformanceObserver((list) => {
-      const whole = list.getEntries().find((entry) => entry.detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR);
-      if (whole === undefined) return;
-      console.log("collected, used before", before > process.memoryUsage().heapUsed);
-      process.exit();
-    }).observe({ entryTypes: ["gc"] });
-    const before = process.memoryUsage().heapUsed;
-    ${collect};
-    setInterval(() => {}, 1_000);`;
-  return execFileSync(
-    process.execPath,
-    [
-      ...["--no-memory-reducer", "--no-concurrent-marking", "--trace-deopt", "--input-type=module", "-e"],
-      script,
-    ],
-    { encoding: "utf8" },
-  );
-}
-
 describe("a collection", () => {
-  it("frees memory, and before Node.js 24 keeps the code of classes without objects", () => {
-    const output = collectInProcess("collect()");
-    expect(output).toContain("collected, used before true");
-    // V8 of Node.js 24 discards it in any collection, so a member compiles it again after a rest.
-    if (Number.parseInt(process.versions.node, 10) < 24) expect(output).not.toContain("weak objects");
-  });
-
   it("frees what a cache has dropped, although memory has not grown since the last collection", () => {
     const script = `
       import { runInNewContext } from "node:vm";
@@ -181,9 +138,5 @@ describe("a collection", () => {
       console.log("ended");`;
     const options = ["--no-memory-reducer", "--input-type=module", "-e", script];
     expect(execFileSync(process.execPath, options, { encoding: "utf8" })).toBe("ended\n");
-  });
-
-  it("would discard this code if it was forced with gc()", () => {
-    expect(collectInProcess(`runInNewContext("gc")()`)).toContain("weak objects");
   });
 });

@@ -125,7 +125,7 @@ export class TextSender {
   private write(text: string): boolean {
     const { response } = this;
     if (response.destroyed || response.writableEnded) return false;
-    // Since Node.js 24, all that is written in one turn would be one chunk.
+    // Node.js would make one chunk of all that is written in one turn.
     if (response.writableCorked > 0) response.uncork();
     const keepsUp = response.write(text, encoding);
     this.joinedCharacters = 0;

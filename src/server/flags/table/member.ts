@@ -78,7 +78,7 @@ export const memberFlags: FlagGroup = {
       "Close a connection if a ping is not answered within this time; 0: send no pings.",
       "20s",
     ),
-    inertFlag("socket-reuse-port", "bool", "false", "Node.js 20 cannot set SO_REUSEPORT"),
+    inertFlag("socket-reuse-port", "bool", "false", "a member shares its ports with no other process"),
     inertFlag("socket-reuse-address", "bool", "false", "Node.js always sets SO_REUSEADDR"),
     switchFlag("enable-grpc-gateway", "Serve the JSON API under /v3/.", true),
     inertFlag("raft-read-timeout", "duration", "5s", "HTTP/2 pings monitor the connections between members"),

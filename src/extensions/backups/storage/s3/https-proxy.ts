@@ -73,7 +73,7 @@ class ProxyAgent extends HttpsProxyAgent<string> {
     });
     // The SDK retries by these codes.
     if (status !== 200) throw failure(`HTTP ${status}`, status >= 500 ? "EHOSTUNREACH" : undefined);
-    // Node.js 24 drops a socket that has unread bytes when a request gets it, also those of a handshake.
+    // Node.js drops a socket that has unread bytes when a request gets it, also those of a handshake.
     const onTimeout = () => socket.destroy(failure("the TLS handshake timed out", "ETIMEDOUT"));
     await once(socket.once("timeout", onTimeout), "secureConnect");
     return socket.off("timeout", onTimeout);
