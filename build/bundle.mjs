@@ -137,7 +137,7 @@ function licencesOf(names) {
     const read = (file) => readFileSync(join(root, "node_modules", name, file), "utf8");
     const hasText = existsSync(join(root, "node_modules", name, "LICENSE"));
     const text = hasText ? read("LICENSE") : JSON.parse(read("package.json")).license;
-    namesByText.set(text, [...(namesByText.get(text) ?? []), name]);
+    namesByText.getOrInsert(text, []).push(name);
   }
   return [...namesByText].map(([text, owners]) => `== ${owners.join(", ")}\n\n${text}\n`).join("\n");
 }

@@ -53,9 +53,7 @@ export class StandardInput implements AsyncIterable<Uint8Array> {
 }
 
 export async function readAll(stdin: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
-  const parts: Uint8Array[] = [];
-  for await (const part of stdin) parts.push(part);
-  return Buffer.concat(parts);
+  return Buffer.concat(await Array.fromAsync(stdin));
 }
 
 const lineFeed = 0x0a;

@@ -58,10 +58,7 @@ export class Reservations {
     }
     const queue = this.queues.get(reserver) ?? { jobs: new Map(), dueBytes: this.sharedBytes + bytes };
     if (!queue.jobs.has(job)) {
-      let begin = (): void => {};
-      const reserved = new Promise<void>((resolve) => {
-        begin = resolve;
-      });
+      const { promise: reserved, resolve: begin } = Promise.withResolvers<void>();
       queue.jobs.set(job, { bytes, reserved, begin });
       this.queues.set(reserver, queue);
       this.reservers.set(job, reserver);

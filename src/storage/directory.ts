@@ -44,12 +44,8 @@ export async function syncDirectory(directory: string): Promise<void> {
 
 /** Syncs a file or a directory that is not open. */
 export async function syncPath(path: string): Promise<void> {
-  const handle = await open(path, "r");
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
+  await using handle = await open(path, "r");
+  await handle.sync();
 }
 
 /** Renames a file or a directory within one directory, durably. */

@@ -7,12 +7,10 @@ interface Timers {
 
 /** Resolves when `work` has ended, or after `ms`; the work then continues. */
 export async function atMost(ms: number, work: Promise<unknown>, clock: Timers): Promise<void> {
-  let cancel = (): void => {};
-  const late = new Promise<void>((resolve) => {
-    cancel = clock.after(ms, resolve);
-  });
+  const late = Promise.withResolvers<void>();
+  const cancel = clock.after(ms, late.resolve);
   try {
-    await Promise.race([work, late]);
+    await Promise.race([work, late.promise]);
   } finally {
     cancel();
   }

@@ -147,7 +147,7 @@ function fieldOf(name: string, object: Readonly<Record<string, unknown>>): Field
   if (typeof base64 === "string") return fromBase64(base64, `${name}Base64`);
   if (typeof text === "string") {
     // An encoder would write U+FFFD in its place.
-    if (/\p{Surrogate}/u.test(text)) throw new FormatError(`the ${name} has half of a surrogate pair`);
+    if (!text.isWellFormed()) throw new FormatError(`the ${name} has half of a surrogate pair`);
     return text;
   }
   if (text === undefined && base64 === undefined)

@@ -43,8 +43,7 @@ export class Writer {
   /** Writes all changes in one transaction. Returns false, and writes nothing, if they do not fit. Errors: QuorateClientError. */
   async writeAtOnce({ isDryRun }: { readonly isDryRun: boolean }): Promise<boolean> {
     if (this.plan.size > singleChangesMax || this.plan.requestBytes > singleBytesMax) return false;
-    const changes: Change[] = [];
-    for await (const change of this.plan.changes()) changes.push(change);
+    const changes = await Array.fromAsync(this.plan.changes());
     return this.fits(changes, () => (isDryRun ? this.probe(changes) : this.write(changes)));
   }
 

@@ -60,11 +60,11 @@ export function revokeFormerHosts(draft: Draft, plan: Plan): void {
   const linesIn = (record: string) => linesOf(draft, `${hostRecords}/${record}`);
   const inUse = new Set(kept.flatMap((host) => linesIn(basename(folderOf(host)))));
   const revoked = revokedIn(draft);
-  const due = new Map<string, readonly string[]>();
+  const due = new Map<string, string[]>();
   for (const line of draft.filesIn(hostRecords).flatMap(linesIn)) {
     const [, serial, issuer] = recordLine.exec(line) ?? [];
     if (serial === undefined || inUse.has(line) || revoked.has(numberOf(serial))) continue;
-    due.set(issuer!, [...(due.get(issuer!) ?? []), serial]);
+    due.getOrInsert(issuer!, []).push(serial);
   }
   for (const [issuer, serials] of due) append(draft, listOf(draft, issuer, serials));
   const after = revokedIn(draft);

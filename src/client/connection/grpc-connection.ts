@@ -6,7 +6,7 @@
  * decide.
  */
 
-import { onAbort } from "../../base/async/on-abort.js";
+import { eitherSignal } from "../../base/async/on-abort.js";
 import { noDataText } from "../../base/etcd/refusal-texts.js";
 import { AuthDefinition } from "../../gen/etcdserver.js";
 import {
@@ -126,13 +126,8 @@ export class GrpcConnection implements Connection {
     for (const attempts = this.attempts(options, deadlineMs); ; await attempts.pause()) {
       const target = await this.prepare(method, options, deadlineMs);
       const over = new AbortController();
-      const stopListening = onAbort(options.signal, () => over.abort(options.signal?.reason));
-      const stream = openStream(
-        method,
-        request,
-        { target, deadlineMs, signal: over.signal },
-        this.openStreams,
-      );
+      const signal = eitherSignal(over.signal, options.signal);
+      const stream = openStream(method, request, { target, deadlineMs, signal }, this.openStreams);
       let hasYielded = false;
       try {
         const mayMove =
@@ -150,7 +145,6 @@ export class GrpcConnection implements Connection {
         const isOver = hasYielded || !(await this.mayRepeat(method, error, target, attempts));
         if (isOver) throw toQuorateError(error, method);
       } finally {
-        stopListening();
         over.abort();
         void stream.return();
       }

@@ -13,7 +13,7 @@ import type { ClientMethod } from "./connection.js";
 /** Refuses a lone surrogate, as Go's protobuf refuses invalid UTF-8. Sent as U+FFFD, two passwords or names would become one. */
 class StrictWriter extends BinaryWriter {
   override string(text: string): this {
-    if (/\p{Surrogate}/u.test(text)) throw new Error("string field contains invalid UTF-8");
+    if (!text.isWellFormed()) throw new Error("string field contains invalid UTF-8");
     return super.string(text);
   }
 }

@@ -2,6 +2,7 @@
  * A call that waits for other clients, such as one for a lock, has no deadline. If its member is cut off from the others
  * meanwhile, the answer never comes. So the client asks this member from time to time if it still serves reads.
  */
+import { eitherSignal } from "../../base/async/on-abort.js";
 import { setInterval } from "../../base/timers.js";
 import { GrpcCode, QuorateClientError } from "../errors.js";
 import { clientLimits } from "../limits.js";
@@ -28,7 +29,7 @@ export async function whileServing<Response>(
   };
   const timer = setInterval(() => void check(), clientLimits.clientWaitCheckMs);
   try {
-    return await call(signal === undefined ? lost.signal : AbortSignal.any([lost.signal, signal]));
+    return await call(eitherSignal(lost.signal, signal));
   } catch (error) {
     if (!lost.signal.aborted || signal?.aborted === true) throw error;
     const text = "the member is cut off from the others, and cannot finish the call";

@@ -1,5 +1,5 @@
 /** Finds out whether a live copy has all changes up to a moment. */
-import { onAbort } from "../../base/async/on-abort.js";
+import { eitherSignal } from "../../base/async/on-abort.js";
 import { pause } from "../../base/timers.js";
 import { WallTime } from "../../base/wall-time.js";
 import type { KeyRange } from "../bytes.js";
@@ -123,18 +123,8 @@ export class Progress {
   }
 
   private async catchUp(options: CallOptions): Promise<void> {
-    const over = new AbortController();
-    const listeners = [options.signal, this.copy.closed].map((signal) =>
-      onAbort(signal, () => over.abort(signal?.reason)),
-    );
-    try {
-      await this.reachNewest(options.timeoutMs ?? this.source.callMs, over.signal);
-    } finally {
-      for (const stopListening of listeners) stopListening();
-    }
-  }
-
-  private async reachNewest(timeoutMs: number, signal: AbortSignal): Promise<void> {
+    const timeoutMs = options.timeoutMs ?? this.source.callMs;
+    const signal = eitherSignal(this.copy.closed, options.signal);
     const startedMs = performance.now();
     this.request();
     const revision = this.copy.revision();

@@ -106,7 +106,7 @@ export class NamespaceConnection implements Connection {
     if (this.closing.signal.aborted) throw new ClosedError();
   }
 
-  /** The signal is aborted with the caller's, and by `close`. On Node.js 20, `AbortSignal.any` would keep something for each call. */
+  /** The signal is aborted with the caller's, and by `close`. `AbortSignal.any` would take twice the CPU time for each call. */
   private begin(options: EndpointCallOptions): { readonly signal: AbortSignal; readonly end: () => void } {
     this.checkOpen();
     if (options.signal === undefined) return { signal: this.closing.signal, end: () => {} };

@@ -1,6 +1,6 @@
 /** An entry at the front of a queue, the way to it, and its loss. */
 
-import { onAbort } from "../../base/async/on-abort.js";
+import { eitherSignal, onAbort } from "../../base/async/on-abort.js";
 import { setTimeout, type Timer } from "../../base/timers.js";
 import { isTransient } from "../connection/reconnecting-stream.js";
 import { type CallOptions, type Compare, compare, type ResponseHeader } from "../index.js";
@@ -151,8 +151,7 @@ export async function waitForFront(
 ): Promise<ResponseHeader> {
   const { client } = session;
   const over = new AbortController();
-  const either = over.signal;
-  const stops = [signal, session.lost].map((one) => onAbort(one, () => over.abort(one?.reason)));
+  const either = eitherSignal(AbortSignal.any([session.lost, over.signal]), signal);
   let guard: EntryGuard | undefined;
   const ownAndNext = {
     ...frontOptions,
@@ -181,7 +180,6 @@ export async function waitForFront(
     if (session.lost.aborted) throw sessionLost(session.lost.reason);
     throw guard?.loss === undefined ? error : entryLost();
   } finally {
-    for (const stop of stops) stop();
     guard?.listeners.clear();
     guard?.lose(givenUp);
   }

@@ -156,9 +156,7 @@ export class Services {
         const name = format.nameOf(utf8Text(kv.key));
         // Other keys may begin with the same text, so one that cannot be read is no mistake here.
         const entry = name.startsWith(start) ? readEntry(format, kv, undefined) : undefined;
-        if (entry === undefined) continue;
-        if (!services.has(name)) services.set(name, []);
-        services.get(name)!.push(entry);
+        if (entry !== undefined) services.getOrInsert(name, []).push(entry);
       }
     }
     return [...services]

@@ -9,7 +9,7 @@
  * of its own, it queues after a key that another user of the lease has made, for example through the lock service.
  */
 
-import { onAbort } from "../../base/async/on-abort.js";
+import { eitherSignal, onAbort } from "../../base/async/on-abort.js";
 import { utf8Bytes } from "../../base/bytes.js";
 import { pause } from "../../base/timers.js";
 import { canceledBy, isOverload, isShortage } from "../errors.js";
@@ -76,13 +76,11 @@ export class Waiters {
   ): Promise<Result> {
     const { lost } = this.session;
     const before = this.lastTasks.get(queue) ?? Promise.resolve();
-    const stops: (() => void)[] = [];
-    const done = new Promise<void>((begin) => {
-      // On Node.js 20, `AbortSignal.any` leaves something at the session's signal for each call.
-      stops.push(onAbort(lost, begin), onAbort(signal, begin));
-      void before.then(begin);
-    }).then(() => {
-      for (const stop of stops) stop();
+    const begin = Promise.withResolvers<void>();
+    const stopListening = onAbort(eitherSignal(lost, signal), begin.resolve);
+    void before.then(begin.resolve);
+    const done = begin.promise.then(() => {
+      stopListening();
       return work();
     });
     const last: Promise<void> = Promise.allSettled([before, done]).then(() => {
@@ -195,7 +193,5 @@ export class Waiters {
 const waitersOfSessions = new WeakMap<Session, Waiters>();
 
 export function waitersOf(session: Session): Waiters {
-  const waiters = waitersOfSessions.get(session) ?? new Waiters(session);
-  waitersOfSessions.set(session, waiters);
-  return waiters;
+  return waitersOfSessions.getOrInsertComputed(session, () => new Waiters(session));
 }

@@ -6,7 +6,6 @@
  */
 
 import type { EpochMs } from "../../base/brand.js";
-import { groupBy } from "../../base/collections/group-by.js";
 import { isNamed } from "../../core/timelines/timelines.js";
 import { endOfLog } from "./log-end.js";
 import { inLogOrder, startIndexOf } from "./log-order.js";
@@ -91,8 +90,7 @@ export class Catalog {
   }
 
   private knownOf({ name }: BackupFiles): BackupCache {
-    if (!this.known.has(name)) this.known.set(name, { heads: new Map(), links: new Map() });
-    return this.known.get(name)!;
+    return this.known.getOrInsertComputed(name, () => ({ heads: new Map(), links: new Map() }));
   }
 
   private async headOf(segment: ArchiveSegment, files: BackupFiles): Promise<SegmentHead> {
@@ -161,7 +159,7 @@ function partOf(files: BackupFiles, head?: SegmentHead): Series {
 }
 
 function bySeriesName(backups: readonly BackupFiles[]): BackupFiles[][] {
-  return [...groupBy(backups, ({ series, name }) => series ?? name).values()];
+  return [...Map.groupBy(backups, ({ series, name }) => series ?? name).values()];
 }
 
 /** Uses up `one`. */

@@ -139,7 +139,7 @@ export class Lookup {
       const data = strippedName(this.nameOf(stored), stored);
       const ttl = this.deps.ttlSeconds(stored);
       addresses.push(addressRecord(data, stored, ttl));
-      if (!records.has(data)) records.set(data, { type: "NS", name, ttl, data });
+      records.getOrInsert(data, { type: "NS", name, ttl, data });
     }
     return { records: [...records.values()], addresses };
   }

@@ -58,6 +58,5 @@ export function encodeProfile({ types, samples, takenMs, durationMs }: Profile):
 
 /** Adds `row` to the table if `key` is new. Ids count from 1. */
 function idIn<Row>(table: Map<string, Row & { id: number }>, key: string, row: Row): number {
-  if (!table.has(key)) table.set(key, { ...row, id: table.size + 1 });
-  return table.get(key)!.id;
+  return table.getOrInsertComputed(key, () => ({ ...row, id: table.size + 1 })).id;
 }

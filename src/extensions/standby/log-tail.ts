@@ -131,7 +131,7 @@ export class LogTail {
   /** False if the newest backup proves that the next entry is missing here, or belongs to another log. */
   private mayGoOn(newest: BackupFiles | undefined): boolean {
     if (newest === undefined || newest.segments.some((segment) => !this.beginsInTime(segment))) return false;
-    const isFollowed = this.cursors.size > 0 || [...this.readings.values()].some(({ follows }) => follows);
+    const isFollowed = this.cursors.size > 0 || this.readings.values().some(({ follows }) => follows);
     // Only a restored cluster has fewer entries at a later time.
     return isFollowed || this.knownMs === 0 || this.isOfKnownTime(newest.savedMs);
   }

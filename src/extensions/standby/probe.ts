@@ -138,8 +138,7 @@ export class Probe {
   }
 
   private clientOf({ url, clients }: Link, access: Access): QuorateClient {
-    if (!clients.has(access)) clients.set(access, this.deps.connect([url], access));
-    return clients.get(access)!;
+    return clients.getOrInsertComputed(access, () => this.deps.connect([url], access));
   }
 
   /** `from`: the URLs for which it answers. Errors: as of `Fence.learn`. */

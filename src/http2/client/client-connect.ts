@@ -1,6 +1,6 @@
 /** The way to a connection that can take calls: TCP, TLS, and the SETTINGS with which the server begins. */
 import { connect as connectNet, type Socket } from "node:net";
-import { onAbort } from "../../base/async/on-abort.js";
+import { eitherSignal } from "../../base/async/on-abort.js";
 import { whenConnected } from "../../base/dial.js";
 import { sharedReads } from "../../base/runtime/shared-reads.js";
 import { closedAfterHandshake, type TlsSocketError, tlsErrorText } from "../../tls/tls-error.js";
@@ -74,17 +74,16 @@ function firstAnswer(
   signal: AbortSignal,
 ): Promise<Socket> {
   const over = new AbortController();
-  const stopListening = onAbort(signal, () => over.abort(signal.reason));
+  const either = eitherSignal(over.signal, signal);
   let cancelRedial = (): void => {};
   return new Promise<Socket>((resolve, reject) => {
     const attempt = (waitMs: number, onFailure: (error: Error) => void): void => {
-      open(over.signal).then(resolve, onFailure);
+      open(either).then(resolve, onFailure);
       cancelRedial = fairTimeout(waitMs, () => attempt(2 * waitMs, () => {}), false);
     };
     attempt(redialMs, reject);
   }).finally(() => {
     cancelRedial();
-    stopListening();
     over.abort();
   });
 }

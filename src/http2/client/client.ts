@@ -3,7 +3,7 @@
  * After the connection is lost, the caller has to connect again.
  */
 import type { Socket } from "node:net";
-import { onAbort } from "../../base/async/on-abort.js";
+import { eitherSignal, onAbort } from "../../base/async/on-abort.js";
 import { dial, type LookUp } from "../../base/dial.js";
 import type { BufferPool } from "../../memory/port.js";
 import type { TlsSocketError } from "../../tls/tls-error.js";
@@ -99,7 +99,6 @@ export async function connectGrpc(options: GrpcChannelOptions): Promise<GrpcChan
     return fairTimeout(ms, () => late.abort(status), holdsProcess);
   };
   const [cancelTimeout, cancelReach] = [limit(connectTimeoutMs), limit(reachTimeoutMs)];
-  const stopListening = options.signal && onAbort(options.signal, () => late.abort(options.signal!.reason));
   const onReached = (): void => {
     cancelReach();
     options.onReached?.();
@@ -115,10 +114,9 @@ export async function connectGrpc(options: GrpcChannelOptions): Promise<GrpcChan
         return channel;
       },
       lookup: options.lookup,
-      signal: late.signal,
+      signal: eitherSignal(late.signal, options.signal),
     });
   } finally {
-    stopListening?.();
     cancelTimeout();
     cancelReach();
   }

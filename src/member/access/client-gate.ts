@@ -174,10 +174,7 @@ interface Closure {
 }
 
 function closureUntil(overdueMs: number): Closure {
-  let end = (): void => {};
-  const ended = new Promise<void>((resolve) => {
-    end = resolve;
-  });
+  const { promise: ended, resolve: end } = Promise.withResolvers<void>();
   return { overdueMs, ended, end };
 }
 

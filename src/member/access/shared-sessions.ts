@@ -126,7 +126,7 @@ export class SharedSessions {
     const end = (): void => {
       this.reading = undefined;
     };
-    return (async () => this.deps.member.requests.linearize(ownServer))().then(end, end);
+    return Promise.try(() => this.deps.member.requests.linearize(ownServer)).then(end, end);
   }
 
   private copyIfIncomplete(): void {
@@ -186,8 +186,7 @@ export class SharedSessions {
   }
 
   private noteFailure(id: MemberId, askedMs: number, error: unknown): void {
-    const failure = this.failures.get(id) ?? { sinceMs: askedMs, isLasting: false };
-    this.failures.set(id, failure);
+    const failure = this.failures.getOrInsert(id, { sinceMs: askedMs, isLasting: false });
     if (failure.isLasting || askedMs - failure.sinceMs < this.renewalMs) return;
     failure.isLasting = true;
     this.deps.logger.warn(

@@ -8,7 +8,6 @@
  */
 
 import type { MemberId, Revision } from "../../base/brand.js";
-import { groupBy } from "../../base/collections/group-by.js";
 import { DamageError, RefusalError, StoreError } from "../../base/etcd/errors.js";
 import { formatDurationMs } from "../../base/go/values.js";
 import { limits } from "../../base/limits.js";
@@ -285,7 +284,7 @@ interface Verdict {
 function judgeHashes(found: readonly MemberHash[]): Verdict {
   const answered = found.filter(({ hash }) => hash !== undefined);
   const isMajority = (group: readonly MemberHash[]): boolean => 2 * group.length > found.length;
-  const all = [...groupBy(answered, ({ hash }) => hash).values()];
+  const all = [...Map.groupBy(answered, ({ hash }) => hash).values()];
   const hasMajority = all.some(isMajority);
   return { deviating: all.length > 1 ? all.filter((group) => !isMajority(group)) : [], hasMajority };
 }

@@ -139,9 +139,7 @@ export class HealthMonitor {
     const isDirect = (id: MemberId): boolean => peers.about(id).relay === undefined;
     health.update(degradation, healthyPeers.filter(isDirect));
     // A snapshot is sent only after a flush of the store.
-    const owesSnapshot = [...core.raft.state.tracker.progress.values()].some(
-      ({ state }) => state === "snapshot",
-    );
+    const owesSnapshot = core.raft.state.tracker.progress.values().some(({ state }) => state === "snapshot");
     this.transferTo(owesSnapshot && successors.length === 0 ? stallSuccessors : successors).catch(fail);
   }
 

@@ -212,10 +212,8 @@ export class StoreKeeper {
     const fields = { "incoming-leader-snapshot-index": snapshot.applied.index };
     await this.installed();
     logger.info(caller, "applying snapshot", fields);
-    let end = (): void => {};
-    this.installation = new Promise((resolve) => {
-      end = resolve;
-    });
+    const { promise: installation, resolve: end } = Promise.withResolvers<void>();
+    this.installation = installation;
     this.busyChanged();
     while (this.flushing !== undefined) await this.flushing;
     await this.current.close();

@@ -44,6 +44,5 @@ export function toRpcStatus(error: unknown, onUnexpected: (error: unknown) => vo
 function statusOf({ detail, shown: [status, text] }: StoreError): RpcStatus {
   if ("hadNoEffect" in detail) return new RefusedStatus(StatusCode[status], text);
   if (detail.code === "Other") return new RpcStatus(StatusCode[status], text);
-  if (!statuses.has(detail.code)) statuses.set(detail.code, new RpcStatus(StatusCode[status], text));
-  return statuses.get(detail.code)!;
+  return statuses.getOrInsertComputed(detail.code, () => new RpcStatus(StatusCode[status], text));
 }

@@ -191,7 +191,7 @@ function holdingToken(method: RpcMethod, { identification }: ServeDeps): RpcMeth
   const handle = (request: never, call: CallContext, sink: ResponseSink<unknown>) => {
     const release = identification.hold(call);
     const run = () => method.handle(request, call, sink);
-    return release === undefined ? run() : (async () => run())().finally(release);
+    return release === undefined ? run() : Promise.try(run).finally(release);
   };
   return { ...method, handle } as RpcMethod;
 }

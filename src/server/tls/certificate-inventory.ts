@@ -134,8 +134,7 @@ export class CertificateInventory {
     const byIssuer = new Map<string, Map<string, ClientCertificate>>();
     for (const { chain, user, address } of this.clients) {
       const { issuer, endMs } = chain[0]!;
-      const clients = byIssuer.get(issuer) ?? new Map();
-      byIssuer.set(issuer, clients.set(`${address} ${user}`, { user, address, endMs }));
+      byIssuer.getOrInsert(issuer, new Map()).set(`${address} ${user}`, { user, address, endMs });
     }
     return [...byIssuer].map(([issuer, clients]) => ({
       issuer,

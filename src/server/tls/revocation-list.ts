@@ -19,14 +19,14 @@ export interface RevokedSerials {
 export function parseRevocationLists(bytes: Buffer): RevokedSerials {
   const inPem = pemBlocks(bytes).filter(({ label }) => label === "X509 CRL");
   const lists = inPem.length === 0 ? [bytes] : inPem.map(({ der }) => der);
-  const revokers = new Map<bigint, readonly string[]>();
+  const revokers = new Map<bigint, string[]>();
   const issuers = new Set<string>();
   try {
     for (const { signer, entries } of lists.map(readList)) {
       issuers.add(signer);
       for (const { serial, issuer } of entries) {
         issuers.add(issuer);
-        revokers.set(serial, [...(revokers.get(serial) ?? []), issuer]);
+        revokers.getOrInsert(serial, []).push(issuer);
       }
     }
   } catch {

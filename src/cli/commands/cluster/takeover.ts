@@ -86,7 +86,7 @@ function readComers(words: readonly string[]): readonly JoiningMember[] {
     const [text] = readPeerUrls([url!]) ?? [];
     if (text?.startsWith("http") !== true)
       throw badArguments(`--members needs URLs like http://10.0.0.4:2380, not ${JSON.stringify(url)}`);
-    urls.set(name, [...(urls.get(name) ?? []), text]);
+    urls.getOrInsert(name, []).push(text);
   }
   return [...urls].map(([name, peerUrls]) => ({ name, peerUrls }));
 }
@@ -182,8 +182,7 @@ class Takeover {
     const found = await fetchJoinProgress(comer, this.deps.session);
     if (found === undefined) return false;
     const { name } = comer;
-    const transfer = this.transfers.get(name) ?? new Transfer(name);
-    this.transfers.set(name, transfer);
+    const transfer = this.transfers.getOrInsertComputed(name, () => new Transfer(name));
     const total = Math.max(...members.map(({ status }) => Number(status?.dbSizeBytes ?? 0)));
     const line = transfer.line(found, total, performance.now());
     if (line !== undefined) this.say(line);

@@ -181,10 +181,7 @@ async function readLines(
   const client = session.client();
   const lines = new LineReader(context.host.stdin.text());
   // If one watch fails, the command ends.
-  let fail: (error: unknown) => void = () => {};
-  const failure = new Promise<never>((_, reject) => {
-    fail = reject;
-  });
+  const { promise: failure, reject: fail } = Promise.withResolvers<never>();
   failure.catch(() => {});
   for (;;) {
     const line = await Promise.race([lines.next(), failure]);

@@ -15,7 +15,7 @@ export function planText(wanted: WantedState, seen: ObservedState): string {
   const line = (host: Host, needs: readonly string[]): string =>
     `${nameOf(host)}: ${stateText(seen.hosts.get(host.address)!)}${needs.map((need) => `\n    ${need}`).join("")}`;
   const isPaused = rotation?.phase === "trust" && dropsOldCa === "not yet";
-  const isEmpty = [...seen.hosts.values()].every((state) => state.kind === "seen" && !state.hasData);
+  const isEmpty = seen.hosts.values().every((state) => state.kind === "seen" && !state.hasData);
   const lines = [
     ...hosts.map((host) => line(host, needsOf(wanted, seen, host))),
     ...leaving.map((host) => line(host, departureOf(wanted, seen, host))),

@@ -90,12 +90,8 @@ export class Site {
     hosts: readonly Host[],
     work: (client: QuorateClient) => Promise<Result>,
   ): Promise<Result> {
-    const client = this.connect(hosts.map((host) => urlOf(host, "client")));
-    try {
-      return await work(client);
-    } finally {
-      await client.close();
-    }
+    await using client = this.connect(hosts.map((host) => urlOf(host, "client")));
+    return await work(client);
   }
 
   private connect(endpoints: readonly string[]): QuorateClient {

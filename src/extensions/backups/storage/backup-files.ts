@@ -88,8 +88,7 @@ export function backupsAmong(
     const isPlain = file.endsWith(snapshotEnding) || file.endsWith(".log");
     const [, name = object?.backup, index, writer = ""] = (isPlain && plainName.exec(file)) || [];
     if (name === undefined) continue;
-    const backup = found.get(name) ?? { snapshot: undefined, segments: [] };
-    found.set(name, backup);
+    const backup = found.getOrInsert(name, { snapshot: undefined, segments: [] });
     const path = pathOf(file);
     if (object?.kind === "head") backup.segments.push({ path, ...object.span });
     else if (index !== undefined) backup.segments.push({ path, firstIndex: Number(index), writer });

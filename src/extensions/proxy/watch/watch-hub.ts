@@ -45,9 +45,7 @@ export class WatchHub implements WatchOwner {
       if (first === undefined) return;
       const startRevision = first.isCreated ? lowestNext(wanted) : first.request.startRevision;
       const source = new MemberWatch(wanted, startRevision, { channel, owner: this });
-      const equal = this.sources.get(source.shape);
-      if (equal === undefined) this.sources.set(source.shape, new Set([source]));
-      else equal.add(source);
+      this.sources.getOrInsert(source.shape, new Set()).add(source);
     } catch (error) {
       for (const { client } of watches) client.fail(error);
     }

@@ -8,7 +8,6 @@
  *     com.coreos.airlock/groups/<group>/quorate/waiting/<id>   a machine that was refused and may ask again
  */
 
-import { groupBy } from "../../../base/collections/group-by.js";
 import { rebootLimits } from "../limits.js";
 import {
   airlockFolder,
@@ -164,7 +163,7 @@ export function readGroups(pairs: readonly Pair[]): {
 } {
   const stored = pairs.map(({ key }) => groupOfKey(key)).filter((known) => known?.kind === "airlock");
   // The folder of a group has three parts.
-  const byFolder = groupBy(pairs, ({ key }) => `${key.split("/", 3).join("/")}/`);
+  const byFolder = Map.groupBy(pairs, ({ key }) => `${key.split("/", 3).join("/")}/`);
   const groups: Group[] = [];
   const problems: string[] = [];
   for (const name of stored.map((known) => known!.group).sort()) {

@@ -14,7 +14,6 @@ interface IdentityProblem {
 
 const groupName = /^[a-zA-Z0-9.-]+$/;
 /** Half of a character. It has no UTF-8 bytes, so no key can contain it. */
-const loneSurrogate = /\p{Surrogate}/u;
 
 export function readIdentity(body: string): ClientIdentity | IdentityProblem {
   let parsed: unknown;
@@ -27,7 +26,7 @@ export function readIdentity(body: string): ClientIdentity | IdentityProblem {
   const invalid = (text: string): IdentityProblem => ({ kind: "invalid_client_identity", text });
   if (typeof id !== "string" || id === "") return invalid("empty client ID");
   if (typeof group !== "string" || group === "") return invalid("empty client group");
-  if (id.length > rebootLimits.nameCharactersMax || loneSurrogate.test(id))
+  if (id.length > rebootLimits.nameCharactersMax || !id.isWellFormed())
     return invalid("the client ID is invalid");
   if (group.length > rebootLimits.nameCharactersMax || !groupName.test(group))
     return invalid(`the group ${JSON.stringify(group.slice(0, 40))} must match ${groupName.source}`);

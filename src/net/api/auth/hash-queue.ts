@@ -80,10 +80,7 @@ export class HashQueue {
 
   private newJob(name: string, { password, salt }: HashRequest): Job {
     const calls: WaitingCall[] = [];
-    let begin = (): void => {};
-    const begun = new Promise<void>((resolve) => {
-      begin = resolve;
-    });
+    const { promise: begun, resolve: begin } = Promise.withResolvers<void>();
     const done = begun.then(async () => {
       try {
         if (isAbandoned(calls)) throw storeError("Canceled");

@@ -26,7 +26,6 @@ const literals = /^(?:true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]?\d+)
 // biome-ignore lint/suspicious/noControlCharactersInRegex: JSON allows these only as escapes.
 const escapeOrControl = /[\\\0-\x1f]/;
 const escapedSurrogate = /\\u[dD][89a-fA-F]/;
-const loneSurrogate = /\p{Surrogate}/u;
 
 /** Longest part of a request in an error, in characters. A value can have megabytes. */
 const quotedLengthMax = 200;
@@ -80,7 +79,7 @@ export class JsonTokens {
     } catch {
       throw this.syntaxFault(`invalid string ${this.written()}`);
     }
-    if (escapedSurrogate.test(text) && loneSurrogate.test(characters))
+    if (escapedSurrogate.test(text) && !characters.isWellFormed())
       throw this.fault((written) => `half of a surrogate pair in ${written}`);
     return characters;
   }

@@ -21,7 +21,7 @@ export function parseInitialCluster(text: string): InitialCluster {
   for (const item of text.split(",")) {
     if (item === "") continue;
     const [name, url] = splitOnce(item, "=");
-    texts.set(name, [...(texts.get(name) ?? []), url ?? ""]);
+    texts.getOrInsert(name, []).push(url ?? "");
   }
   const sorted = [...texts].sort(([a], [b]) => (a < b ? -1 : 1));
   const cluster = new Map(sorted.map(([name, urls]) => [name, parseServerUrls(urls)]));

@@ -101,11 +101,7 @@ export class DatabaseWriter {
 
   /** Buckets may be filled at the same time. `name` is ASCII. */
   bucket(name: string): BucketWriter {
-    const known = this.buckets.get(name);
-    if (known !== undefined) return known;
-    const bucket = this.newBucket();
-    this.buckets.set(name, bucket);
-    return bucket;
+    return this.buckets.getOrInsertComputed(name, () => this.newBucket());
   }
 
   finish(): Layout {

@@ -110,12 +110,9 @@ export class Fetches {
   /** Reads a pair into the cache, or without `extent` the block. Joins a read of the same that is under way. */
   cache(indexed: IndexedBlock, extent: PairExtent | undefined): Promise<void> {
     const name = extent === undefined ? indexed : placeOf(locationOf(indexed, extent));
-    let reading = this.reading.get(name);
-    if (reading === undefined) {
-      reading = this.readToCache(indexed, extent).finally(() => this.reading.delete(name));
-      this.reading.set(name, reading);
-    }
-    return reading;
+    return this.reading.getOrInsertComputed(name, () =>
+      this.readToCache(indexed, extent).finally(() => this.reading.delete(name)),
+    );
   }
 
   /** Takes the memory from scans that were not used since the last call. */

@@ -55,14 +55,10 @@ parentPort!.on("message", ({ job, input, output }: JobMessage) => {
  * one turn. `opendir` must not run on the event loop either: where a file system reports no file types, it calls `lstat` synchronously.
  */
 async function* listDirectory(directory: string, options: ListOptions): AsyncGenerator<string[]> {
-  const entries = await opendir(directory, { bufferSize: limits.sliceKeysMax });
-  try {
-    const names: string[] = [];
-    for (let entry = await entries.read(); entry !== null; entry = await entries.read())
-      if (isListed(entry.name, options) && names.push(entry.name) === limits.sliceKeysMax)
-        yield names.splice(0);
-    yield names;
-  } finally {
-    await entries.close();
-  }
+  await using entries = await opendir(directory, { bufferSize: limits.sliceKeysMax });
+  const names: string[] = [];
+  for (let entry = await entries.read(); entry !== null; entry = await entries.read())
+    if (isListed(entry.name, options) && names.push(entry.name) === limits.sliceKeysMax)
+      yield names.splice(0);
+  yield names;
 }
