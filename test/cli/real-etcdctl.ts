@@ -21,13 +21,7 @@ export async function etcdctl(
   const child = spawn(etcdctlProgram, argv, { stdio: "pipe", env });
   child.stdin.end(stdin);
   const [out, error] = await Promise.all([buffer(child.stdout), text(child.stderr), once(child, "close")]);
-  return { exitCode: child.exitCode ?? -1, out: withoutSecondTerm(out), error };
-}
-
-/** Up to 3.7.1, etcdctl prints the term of `endpoint status -w fields` twice. The next release prints it once. */
-function withoutSecondTerm(out: Buffer): Buffer {
-  const text = out.toString("latin1").replace(/(?<="RaftIndex" : \d+\n)"RaftTerm" : \d+\n/g, "");
-  return Buffer.from(text, "latin1");
+  return { exitCode: child.exitCode ?? -1, out: out, error };
 }
 
 /** Removes what always differs between runs: log lines of Go's client and durations. */

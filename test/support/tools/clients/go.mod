@@ -1,6 +1,6 @@
 module quorate/tools
 
-go 1.26.0
+go 1.27
 
 tool (
 	github.com/bojand/ghz/cmd/ghz

@@ -1,6 +1,6 @@
 module quorate/tools/kwok
 
-go 1.26.0
+go 1.27
 
 tool sigs.k8s.io/kwok/cmd/kwok
 

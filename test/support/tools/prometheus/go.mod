@@ -1,6 +1,6 @@
 module quorate/tools/prometheus
 
-go 1.26.7
+go 1.27
 
 tool (
 	github.com/google/go-jsonnet/cmd/jsonnet
