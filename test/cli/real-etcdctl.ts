@@ -21,7 +21,7 @@ export async function etcdctl(
   const child = spawn(etcdctlProgram, argv, { stdio: "pipe", env });
   child.stdin.end(stdin);
   const [out, error] = await Promise.all([buffer(child.stdout), text(child.stderr), once(child, "close")]);
-  return { exitCode: child.exitCode ?? -1, out: out, error };
+  return { exitCode: child.exitCode ?? -1, out, error };
 }
 
 /** Removes what always differs between runs: log lines of Go's client and durations. */

@@ -9,6 +9,7 @@ import {
   Metadata,
   type ServiceError,
 } from "@grpc/grpc-js";
+import { serverName } from "../support/clients/grpc-js-tls.js";
 
 const same = (bytes: Buffer): Buffer => bytes;
 /** A name alone is a method of the server in grpc-server.ts. */
@@ -21,6 +22,7 @@ export class GrpcJsClient {
     this.client = new Client(`127.0.0.1:${port}`, credentials, {
       "grpc.max_receive_message_length": -1,
       "grpc.use_local_subchannel_pool": 1,
+      ...(credentials._isSecure() && serverName()),
       ...options,
     });
   }

@@ -13,7 +13,11 @@ function clientOf({ endpoints, credentials: { caPem, certPem, keyPem, user, pass
     const [rootCertificate, certChain, privateKey] = [caPem, certPem, keyPem].map((pem) => Buffer.from(pem));
     const options = {
       hosts: endpoints,
-      ...(caPem !== "" && { credentials: { rootCertificate, certChain, privateKey } }),
+      ...(caPem !== "" && {
+        credentials: { rootCertificate, certChain, privateKey },
+        // See test/support/clients/grpc-js-tls.ts.
+        grpcOptions: { "grpc.ssl_target_name_override": "127.0.0.1." },
+      }),
       ...(user !== "" && { auth: { username: user, password } }),
     };
     clients.set(name, new Etcd3(options));

@@ -1,5 +1,5 @@
-import { readFileSync } from "node:fs";
 import { Etcd3, type IOptions } from "etcd3";
+import { etcd3Tls } from "../../support/clients/grpc-js-tls.js";
 import type { TargetCluster } from "../targets.js";
 
 const connectTimeoutMs = 60_000;
@@ -13,11 +13,7 @@ export async function open(target: TargetCluster, user: Pick<IOptions, "auth"> =
     hosts,
     ...user,
     dialTimeout: connectTimeoutMs,
-    credentials: {
-      rootCertificate: readFileSync(tls.ca),
-      certChain: readFileSync(tls.client.cert),
-      privateKey: readFileSync(tls.client.key),
-    },
+    ...etcd3Tls({ ca: tls.ca, ...tls.client }),
   });
 }
 

@@ -1,11 +1,7 @@
-/**
- * Users named by the certificates of clients (--client-cert-auth). If this fails, a client acts under another name: JSON callers
- * once got that of the gateway's certificate (CVE-2018-16886).
- */
-import { readFileSync } from "node:fs";
 import { text } from "node:stream/consumers";
 import { Etcd3 } from "etcd3";
 import { expect } from "vitest";
+import { etcd3Tls } from "../../support/clients/grpc-js-tls.js";
 import { openPost } from "../../support/clients/http-post.js";
 import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { describeBinaries } from "./binaries.js";
@@ -14,12 +10,9 @@ const rootPassword = "root's password";
 
 /** With the certificate of "alice"; a password comes before that. */
 function connect({ members: [member], tls }: ProcessCluster, username?: string): Etcd3 {
-  const [rootCertificate, certChain, privateKey] = [tls!.ca, tls!.client.cert, tls!.client.key].map((path) =>
-    readFileSync(path),
-  );
   return new Etcd3({
     hosts: member!.url(""),
-    credentials: { rootCertificate: rootCertificate!, certChain: certChain!, privateKey: privateKey! },
+    ...etcd3Tls({ ca: tls!.ca, ...tls!.client }),
     ...(username === undefined ? {} : { auth: { username, password: rootPassword } }),
   });
 }

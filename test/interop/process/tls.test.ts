@@ -13,6 +13,7 @@ import {
   type TlsFiles,
 } from "../../support/certificates/certificates.js";
 import { deferred } from "../../support/cleanup.js";
+import { etcd3Tls } from "../../support/clients/grpc-js-tls.js";
 import { httpGet } from "../../support/clients/http-get.js";
 import { run } from "../../support/fakes/fake-host.js";
 import { runToEnd } from "../../support/processes/child-process.js";
@@ -174,11 +175,7 @@ const clientCases: readonly ProcessCase[] = [
 function openClient(members: readonly RunningMember[], tls: TlsFiles): Etcd3 {
   return new Etcd3({
     hosts: members.map((member) => member.url("")),
-    credentials: {
-      rootCertificate: readFileSync(tls.ca),
-      certChain: readFileSync(tls.client.cert),
-      privateKey: readFileSync(tls.client.key),
-    },
+    ...etcd3Tls({ ca: tls.ca, ...tls.client }),
   });
 }
 

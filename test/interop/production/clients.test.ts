@@ -11,6 +11,7 @@ import { Etcd3, type IOptions } from "etcd3";
 import type { BrowserContext, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { ClientProgram } from "../../../cluster-test/clients/client-program.js";
+import { etcd3Tls } from "../../support/clients/grpc-js-tls.js";
 import { runToEnd } from "../../support/processes/child-process.js";
 import { type ClientFiles, SetupCluster, untilReady } from "../../support/processes/setup-cluster.js";
 import { goProgram, pythonDirectory, pythonInterpreter } from "../../support/tools/interop-clients.js";
@@ -58,11 +59,7 @@ async function curlAsRoot(path: string, body: object): Promise<string> {
 }
 
 function openEtcd3(options: Partial<IOptions> = {}): Etcd3 {
-  const [rootCertificate, certChain, privateKey] = [app.ca, app.cert, app.key].map((file) =>
-    readFileSync(file),
-  );
-  const credentials = { rootCertificate: rootCertificate!, certChain: certChain!, privateKey: privateKey! };
-  const client = new Etcd3({ hosts: [...cluster.endpoints], credentials, ...options });
+  const client = new Etcd3({ hosts: [...cluster.endpoints], ...etcd3Tls(app), ...options });
   onTestFinished(() => client.close());
   return client;
 }

@@ -21,6 +21,7 @@ import {
 import { Event_EventType } from "../../../src/gen/kv.js";
 import type { TlsFiles } from "../certificates/certificates.js";
 import { patienceMs } from "../patience.js";
+import { serverName } from "./grpc-js-tls.js";
 
 interface Codec<Message> {
   encode(message: Message): { finish(): Uint8Array };
@@ -48,6 +49,7 @@ export class RawClient {
       "grpc.max_receive_message_length": -1,
       "grpc.max_send_message_length": -1,
       "grpc.use_local_subchannel_pool": 1,
+      ...(tls && serverName()),
     });
   }
 
