@@ -1,5 +1,5 @@
 /** If one of these fails, the release checks take longer than promised, or are green without having tried something. */
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { chartFiles } from "../packaging/chart/rig/selection.js";
@@ -12,8 +12,11 @@ import { releasePlan } from "./release-plan.js";
 
 const checks = releasePlan.flat();
 
-test("the usual times of the checks fit into 220 minutes, and none is stopped at its usual time", () => {
-  expect(timeOf(releasePlan, ({ minutes }) => minutes)).toBeLessThanOrEqual(220);
+test("the manual names the usual time of the plan, and no check is stopped at its usual time", () => {
+  const page = readFileSync(join(repositoryRoot, "docs/internals/releasing.md"), "utf8");
+  const totalMinutes = timeOf(releasePlan, ({ minutes }) => minutes);
+  expect(totalMinutes).toBeLessThanOrEqual(213);
+  expect(page).toContain(`add up to ${totalMinutes} minutes`);
   expect(checks.filter(({ minutes, limitMinutes }) => limitMinutes <= minutes)).toEqual([]);
 });
 

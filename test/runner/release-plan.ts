@@ -2,18 +2,12 @@
  * The release checks, in their order. A check runs alone if it judges latency, needs a free core, or keeps both cores busy anyway.
  * Short checks come first, so that a fault shows early.
  */
-import { readFileSync } from "node:fs";
-// @ts-expect-error: a program of the build, without types.
-import { packagedNode } from "../../packaging/node.mjs";
 import { lastRelease, upgradableReleases } from "../support/releases.js";
 import type { Check, Plan } from "./checklist.js";
 
-const { engines } = JSON.parse(readFileSync(new URL("../../package.json", import.meta.url), "utf8"));
-const oldestNode = /\d+/.exec(engines.node)![0];
-
 const scenario = (args: string): string => `npm run cluster-test -- ${args}`;
 /** For a check that writes to its checkout while others run. */
-const inClone = (command: string): string => `.ci/run-in-clone ${packagedNode.major} 'npm ci && ${command}'`;
+const inClone = (command: string): string => `.ci/run-in-clone 'npm ci && ${command}'`;
 
 const daysFile = "test/packaging/long/days.check.ts";
 const releaseFile = "test/packaging/long/release.check.ts";
@@ -70,14 +64,6 @@ const alone: readonly Check[] = [
   ),
   mix("mix-self-managed", "--self-managed", "the guarantees hold while members rebuild wiped volumes"),
   {
-    name: `node-${oldestNode}`,
-    // The workflow runs all of CI there, for each commit.
-    command: `.ci/run-in-clone ${oldestNode} 'npm ci && npm test'`,
-    shows: `a newcomer's tests pass in a fresh clone on Node.js ${oldestNode}`,
-    minutes: 5,
-    limitMinutes: 10,
-  },
-  {
     name: "gate",
     command: "npm run bench -- --gate",
     shows: "no row is slower than in the last release",
@@ -94,7 +80,7 @@ const alone: readonly Check[] = [
   },
   {
     name: "long-tests",
-    command: `QUORATE_LONG_TESTS=1 .ci/run-in-clone ${packagedNode.major} '.ci/run --no-short-forms'`,
+    command: `QUORATE_LONG_TESTS=1 .ci/run-in-clone '.ci/run --no-short-forms'`,
     shows: "CI passes in a fresh clone, with the repetitions that it usually leaves out",
     minutes: 45,
     limitMinutes: 80,
