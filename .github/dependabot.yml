@@ -7,17 +7,11 @@ updates:
       interval: weekly
     cooldown:
       default-days: 7
-    # The ranges in package.json are what users of the npm package may have, such as @types/node from 20.19 on.
+    # The ranges in package.json are what users of the npm package may have, such as @types/node from 26 on.
     versioning-strategy: increase-if-necessary
     groups:
       compatible:
         update-types: [minor, patch]
-    ignore:
-      # Their next major versions do not support Node.js 20.
-      - dependency-name: "*vite*"
-        update-types: ["version-update:semver-major"]
-      - dependency-name: "@types/node"
-        update-types: ["version-update:semver-major"]
   - package-ecosystem: github-actions
     directory: /
     schedule:

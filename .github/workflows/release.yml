@@ -23,7 +23,7 @@ jobs:
       # Debian 12, whose packages the images take their libraries from. The container gets none of this job's tokens.
       - name: npm run release
         run: |
-          docker run --rm --volume "$PWD:/source" --workdir /source node:24-bookworm sh -ec '
+          docker run --rm --volume "$PWD:/source" --workdir /source node:26-bookworm sh -ec '
             apt-get update
             apt-get install -y --no-install-recommends qemu-user-static
             git config --global safe.directory /source
