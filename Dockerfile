@@ -2,7 +2,7 @@
 #
 # This downloads an image that builds, and from npm the packages and the pinned Node.js. The libraries are the builder's.
 # `npm run package` makes the same image as a file, without Docker.
-ARG BUILDER=docker.io/library/node:24-bookworm
+ARG BUILDER=docker.io/library/node:26-bookworm
 FROM ${BUILDER} AS build
 WORKDIR /source
 COPY . .

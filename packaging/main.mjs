@@ -8,7 +8,7 @@
 import { spawnSync } from "node:child_process";
 import { dirname, join } from "node:path";
 import { hostArchitecture } from "./architectures.mjs";
-import { checkSupport, findNode, packagedNode } from "./node.mjs";
+import { checkSupport, packagedNode, pinnedNode } from "./node.mjs";
 
 const root = dirname(import.meta.dirname);
 const run = (node, program, args) => {
@@ -23,4 +23,4 @@ hostArchitecture();
 checkSupport(packagedNode, Date.now());
 // Notes the commit, which the packages name.
 run(process.execPath, "build/build.mjs", []);
-run(findNode(join(root, "node_modules/.cache")), "packaging/make.mjs", process.argv.slice(2));
+run(pinnedNode(join(root, "node_modules/.cache")).program, "packaging/make.mjs", process.argv.slice(2));

@@ -4,7 +4,7 @@ import { cpSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { writeCodeCaches } from "../build/code-caches.mjs";
 import { architectures, hostArchitecture } from "./architectures.mjs";
-import { buildArchive } from "./archive.mjs";
+import { archivedLibrary, buildArchive } from "./archive.mjs";
 import { buildChart } from "./chart.mjs";
 import { buildDebianPackage } from "./debian.mjs";
 import { buildImage } from "./image.mjs";
@@ -49,11 +49,14 @@ async function makeArchitecture(arch, work, common, sbom) {
   const parts = [sbom.addNode(node), ...sbom.addPackages(packages)];
   const release = { ...common, arch, system };
   console.log(`making the packages for ${arch}`);
-  const plain = [...(await buildArchive(program, release)), ...(await buildDebianPackage(program, release))];
-  for (const file of plain) sbom.addFile(file, parts);
+  const [archive] = await buildArchive(program, release);
+  const library = system.originOf(system.fileOf(archivedLibrary));
+  sbom.addFile(archive, [...parts, sbom.addDebianPackage(library.status)]);
+  const [deb] = await buildDebianPackage(program, release);
+  sbom.addFile(deb, parts);
   const [image] = await buildImage(program, release);
   sbom.addFile(image, [...parts, ...sbom.addSystem(join(work, arch, "image-root"))]);
-  return [...plain, image];
+  return [archive, deb, image];
 }
 
 await fillOutput(output, async (work, finished) => {

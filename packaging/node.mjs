@@ -4,20 +4,17 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } f
 import { join } from "node:path";
 import { verify } from "./checksum.mjs";
 
-const version = "24.24.0";
+const version = "26.15.1";
 
-/**
- * The newest release with long-term support whose program runs on small systems. Node.js 26 needs libatomic, which Debian's and Red Hat's
- * smallest images lack. With the next major version, also change `docs/internals/dependencies.md`.
- */
+/** The newest release with long-term support. It needs glibc 2.28, as `debian/control` and `docs/start/install.md` say. */
 export const packagedNode = {
   version,
   major: Number.parseInt(version, 10),
-  supportEnds: "2028-04-30",
+  supportEnds: "2029-04-30",
   /** Of `bin/node`, by `process.arch`. */
   sha256: {
-    x64: "33a44002e9325102d5c6b62ded489d780fa5de598991538bc3c83187718ce48f",
-    arm64: "b8f5804352b9aa4f85b08680b5f0f9d98b3fa1f8962ba6666b81bc9d4e1bc04d",
+    x64: "6ed25b3b5f44fc7cc4802bd4e71535b0a55a0b693f4d60c7f134b0ee06042a33",
+    arm64: "62ef2e996f2243b00e542354359321a1fad6325906847ae49f6df1db3c2b5f5b",
   },
 };
 
@@ -29,16 +26,16 @@ export function checkSupport({ major, supportEnds }, nowMs) {
   );
 }
 
-/** The folder in `cache` with `bin/node` and `LICENSE` of a release, or of the newest one of a major version. npm fetches it once. */
-function fetchNode(cache, release, arch) {
-  const folder = join(cache, `node-${release}-${arch}`);
+/** The folder in `cache` with `bin/node` and `LICENSE` for `arch`. npm fetches it once. */
+function fetchNode(cache, arch) {
+  const folder = join(cache, `node-${version}-${arch}`);
   if (existsSync(folder)) return folder;
-  console.log(`npm brings Node.js ${release} for ${arch}`);
+  console.log(`npm brings Node.js ${version} for ${arch}`);
   mkdirSync(cache, { recursive: true });
   const work = mkdtempSync(`${folder}-`);
   try {
     const options = { cwd: work, stdio: ["ignore", "ignore", "inherit"] };
-    const pack = ["pack", "--loglevel=error", "--pack-destination=.", `node-linux-${arch}@${release}`];
+    const pack = ["pack", "--loglevel=error", "--pack-destination=.", `node-linux-${arch}@${version}`];
     execFileSync("npm", pack, options);
     const files = ["package/bin/node", "package/LICENSE"];
     execFileSync(
@@ -58,15 +55,8 @@ function fetchNode(cache, release, arch) {
 
 /** The pinned Node.js for `arch`, which is as `process.arch`. Throws an Error if its checksum is wrong. */
 export function pinnedNode(cache, arch = process.arch) {
-  const folder = fetchNode(cache, version, arch);
+  const folder = fetchNode(cache, arch);
   const program = join(folder, "bin/node");
   verify(program, packagedNode.sha256[arch], "packaging/node.mjs");
   return { program, command: [program], licence: join(folder, "LICENSE"), version: `v${version}`, arch };
-}
-
-/** The path of Node.js `major`. For that of the packages it is the pinned release; for others, the program that runs this will do. */
-export function findNode(cache, major = packagedNode.major) {
-  if (Number(major) === packagedNode.major) return pinnedNode(cache).program;
-  if (process.version.startsWith(`v${major}.`)) return process.execPath;
-  return join(fetchNode(cache, major, process.arch), "bin/node");
 }

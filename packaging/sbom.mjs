@@ -97,15 +97,19 @@ export class Sbom {
 
   /** The Debian packages from which the image with the file system `root` has files. */
   addSystem(root) {
-    return readdirSync(join(root, statusFolder)).map((name) => {
-      const status = readFileSync(join(root, statusFolder, name), "utf8");
-      const [version, arch] = ["Version", "Architecture"].map((field) => fieldOf(status, field));
-      // Debian's advisories name the source package.
-      const [upstream] = (fieldOf(status, "Source") ?? name).split(" ");
-      const id = [name, version].map(encodeURIComponent).join("@");
-      const purl = `pkg:deb/debian/${id}?arch=${arch}&distro=debian-12&upstream=${upstream}`;
-      return this.#add({ name, version, purl });
-    });
+    const folder = join(root, statusFolder);
+    return readdirSync(folder).map((name) => this.addDebianPackage(readFileSync(join(folder, name), "utf8")));
+  }
+
+  /** `status` is the package's entry in dpkg's database. */
+  addDebianPackage(status) {
+    const fields = ["Package", "Version", "Architecture"];
+    const [name, version, arch] = fields.map((field) => fieldOf(status, field));
+    // Debian's advisories name the source package.
+    const [upstream] = (fieldOf(status, "Source") ?? name).split(" ");
+    const id = [name, version].map(encodeURIComponent).join("@");
+    const purl = `pkg:deb/debian/${id}?arch=${arch}&distro=debian-12&upstream=${upstream}`;
+    return this.#add({ name, version, purl });
   }
 
   addFile(file, contains) {

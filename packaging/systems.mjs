@@ -1,5 +1,5 @@
 /**
- * The systems from which an image takes its libraries and its shell. Each has:
+ * The systems from which the image and the archive take their libraries, and the image its shell. Each has:
  * - `shell` and `readlink`: the files of these programs;
  * - `librariesOf(file)`: the paths at which a program expects its libraries and its loader;
  * - `fileOf(path)`: the file for such a path, or undefined;

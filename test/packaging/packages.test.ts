@@ -150,7 +150,8 @@ test("dpkg puts a prerelease after the last release and before its own", async (
 });
 
 const titles = {
-  archive: "the archive runs on a system without Node.js",
+  archive: "the archive runs on a system without Node.js and libatomic",
+  refusal: "dpkg unpacks nothing of the Debian package on a system without libatomic",
   deb: "the Debian package is installed beside etcd, upgraded and removed without a loss of data, and purged",
 };
 
@@ -158,38 +159,50 @@ const refusal = await rootRefusal();
 if (refusal !== undefined) leaveOut(Object.values(titles), refusal);
 else {
   describe("on a Debian without Node.js", () => {
-    let root: string;
+    let small: string;
     beforeAll(async () => {
-      root = join(directory.path, "debian");
-      await makeDebianRoot(root, ["libstdc++6", "passwd"]);
+      small = join(directory.path, "small");
+      await makeDebianRoot(small, ["libstdc++6", "passwd"]);
     });
 
     test(titles.archive, async () => {
-      expect(existsSync(join(root, "usr/bin/node"))).toBe(false);
-      await succeed(root, "tar", "-xf", packageFile(".tar.gz"));
-      const bin = `/${readdirSync(root).find((name) => name.startsWith("quorate-"))}/bin`;
-      expect(await runIn(root, [`${bin}/etcd`, "--version"])).toContain("etcd Version: ");
-      expect(await runIn(root, [`${bin}/quorate`, "version"])).toContain(quorateRelease());
-      const member = await startIn(root, [`${bin}/etcd`, "--data-dir=/archive"], {}, {});
+      expect(existsSync(join(small, "usr/bin/node"))).toBe(false);
+      await succeed(small, "tar", "-xf", packageFile(".tar.gz"));
+      const bin = `/${readdirSync(small).find((name) => name.startsWith("quorate-"))}/bin`;
+      expect(await runIn(small, [`${bin}/etcd`, "--version"])).toContain("etcd Version: ");
+      expect(await runIn(small, [`${bin}/quorate`, "version"])).toContain(quorateRelease());
+      const member = await startIn(small, [`${bin}/etcd`, "--data-dir=/archive"], {}, {});
       const etcdctl = (...args: readonly string[]): Promise<string> =>
-        runIn(root, [`${bin}/etcdctl`, `--endpoints=${member.url}`, ...args]);
+        runIn(small, [`${bin}/etcdctl`, `--endpoints=${member.url}`, ...args]);
       expect(await etcdctl("put", "a", "1")).toBe("OK");
       // Hashes of passwords come from the second native module.
       expect(await etcdctl("user", "add", "root:secret")).toBe("User root created");
       expect(await member.stop()).toEqual({ code: null, signal: "SIGTERM" });
       for (const file of [
         "quorate.service",
+        "licences/libatomic1/copyright",
         "ARCHITECTURE.md",
         "docs/start/install.md",
         "examples/kubernetes/quorate.yaml",
       ])
-        expect(existsSync(join(root, dirname(bin), file)), file).toBe(true);
+        expect(existsSync(join(small, dirname(bin), file)), file).toBe(true);
+    });
+
+    // With a mere `Depends`, dpkg would first replace a working release with files that cannot run.
+    test(titles.refusal, async () => {
+      await succeed(small, "cp", packageFile(".deb"), "quorate.deb");
+      await expect(runIn(small, ["dpkg", "--install", "/quorate.deb"])).rejects.toThrow(
+        "libatomic1 is not installed",
+      );
+      expect(existsSync(join(small, "usr/lib/quorate"))).toBe(false);
     });
 
     test(titles.deb, async () => {
+      const root = join(directory.path, "for-deb");
+      const file = packageFile(".deb");
+      await makeDebianRoot(root, ["libatomic1", "libstdc++6", "passwd"]);
       const dpkg = (...args: readonly string[]): Promise<string> =>
         runIn(root, ["dpkg", ...args], { DEBIAN_FRONTEND: "noninteractive" });
-      const file = packageFile(".deb");
       await succeed(root, "cp", file, join(root, "quorate.deb"));
       mkdirSync(join(root, "var/lib/etcd"));
       writeFileSync(join(root, "var/lib/etcd/file"), "of etcd");

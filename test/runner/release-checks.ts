@@ -8,7 +8,7 @@
 import { execFileSync } from "node:child_process";
 import { delimiter, dirname, join } from "node:path";
 // @ts-expect-error: a program of the build, without types.
-import { findNode } from "../../packaging/node.mjs";
+import { pinnedNode } from "../../packaging/node.mjs";
 import { repositoryRoot } from "../support/processes/server-binary.js";
 import { printHelpIfAsked } from "../support/script-help.js";
 import { Checklist, Refusal } from "./checklist.js";
@@ -28,7 +28,7 @@ function prepare(): void {
     execFileSync("npm", args, { cwd: repositoryRoot, stdio: "inherit" });
   // It removes a Node.js that was fetched before, so it comes first.
   npm("ci", "--no-audit", "--no-fund");
-  const node: string = findNode(join(repositoryRoot, "node_modules/.cache"));
+  const node: string = pinnedNode(join(repositoryRoot, "node_modules/.cache")).program;
   process.env.PATH = [dirname(node), process.env.PATH].join(delimiter);
   // A test that lacks a program then fails, and is not skipped.
   process.env.CI = "true";

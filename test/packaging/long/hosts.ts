@@ -48,7 +48,7 @@ chmod 440 etc/sudoers.d/deploy`;
 
 /** Makes the file system of which each host gets a copy. Beside root, it has the user `deploy`, who may use sudo, and `guest`, who may not. */
 export async function makeHostTemplate(root: string, morePackages: readonly string[]): Promise<void> {
-  await makeDebianRoot(root, ["libstdc++6", "passwd", "mawk"]);
+  await makeDebianRoot(root, ["libatomic1", "libstdc++6", "passwd", "mawk"]);
   const packages = ["systemd", "openssh-server", "sudo", ...morePackages];
   await succeed(dirname(root), "sh", "-ec", unpack, "sh", root, ...packages);
 }

@@ -126,6 +126,8 @@ test.each(["amd64", "arm64"])("the SBOM names what is in the image for %s", asyn
   const inside = ["leveldb", "snappy", "openssl", "libc6", "dash", "yaml", "preact", "@aws-sdk/client-s3"];
   expect(names).toEqual(expect.arrayContaining(inside));
   expect(names).not.toContain("vitest");
+  for (const file of [image, filesFor(arch).archive])
+    expect(componentsIn(file).map(({ name }) => name)).toContain("libatomic1");
   const node = createHash("sha256").update(readFileSync(join(program, "lib/node")));
   expect(components.find(({ name }) => name === "node")!.hashes![0]!.content).toBe(node.digest("hex"));
 });
@@ -141,11 +143,12 @@ async function expectWrite(user: Emulation, server: readonly string[], quorate: 
 
 test("the archive for arm64 starts a member that serves a write", async () => {
   const root = join(directory.path, "for-archive");
-  await makeArm64Debian(root);
+  await makeArm64Debian(root, []);
   await succeed(root, "tar", "-xf", join(release, arm64.archive));
   const bin = `/quorate-${version}-linux-arm64/bin`;
   const user = (await emulate(root))();
-  expect(await user.run(`${dirname(bin)}/lib/node`, "--print", "process.arch")).toBe("arm64");
+  const node = ["env", `LD_LIBRARY_PATH=${dirname(bin)}/lib/system`, `${dirname(bin)}/lib/node`];
+  expect(await user.run(...node, "--print", "process.arch")).toBe("arm64");
   for (const part of ["cli", "server"])
     expect(
       readdirSync(join(root, dirname(bin), "dist/bundle", part)).filter((name) => name.endsWith(".code")),
@@ -155,7 +158,7 @@ test("the archive for arm64 starts a member that serves a write", async () => {
 
 test("the Debian package for arm64 is installed, and starts a member that serves a write", async () => {
   const root = join(directory.path, "for-deb");
-  await makeArm64Debian(root);
+  await makeArm64Debian(root, ["libatomic1"]);
   copyFileSync(join(release, arm64.deb), join(root, "quorate.deb"));
   const as = await emulate(root);
   await as().run("dpkg", "--install", "/quorate.deb");

@@ -61,14 +61,17 @@ export async function emulate(root: string): Promise<(inside?: Inside) => Emulat
   };
 }
 
-/** Makes a Debian for arm64 that can install packages and has no Node.js. Its own packages are only unpacked, because emulation is slow. */
-export async function makeArm64Debian(root: string): Promise<void> {
-  const template = await cached("debian-arm64", async (work, output) => {
+/**
+ * Makes a Debian for arm64 that can install packages, and has the packages `more` but no Node.js. Its own packages are only unpacked,
+ * because emulation is slow.
+ */
+export async function makeArm64Debian(root: string, more: readonly string[]): Promise<void> {
+  const template = await cached(["debian-arm64", ...more].join("-"), async (work, output) => {
     for (const name of ["bin", "sbin", "lib"]) {
       mkdirSync(join(output, "usr", name), { recursive: true });
       symlinkSync(`usr/${name}`, join(output, name));
     }
-    const wanted = ["?essential", "libstdc++6", "passwd"];
+    const wanted = ["?essential", "libstdc++6", "passwd", ...more];
     const install = ["install", "--download-only", "--no-install-recommends", ...wanted];
     const files: readonly string[] = download(join(work, "apt"), "arm64", install);
     const unpack = 'dpkg-deb --fsys-tarfile "$1" | tar --extract --keep-directory-symlink';
