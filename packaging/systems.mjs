@@ -12,10 +12,10 @@ import { download, statusOf } from "./apt.mjs";
 import { architectures, hostArchitecture } from "./architectures.mjs";
 import { verify } from "./checksum.mjs";
 
-/** The full paths in the output of `ldd`. */
-function pathsIn(lines, program) {
-  const [, missing] = /^\s+(\S+) => not found/m.exec(lines) ?? [];
-  if (missing !== undefined) throw new Error(`${program} needs ${missing}, which this machine lacks`);
+/** The full paths of the libraries of `program`. `loader` is a command, which fails if one is missing. */
+function listLibraries(loader, program) {
+  const [command, ...args] = [...loader, "--list", program];
+  const lines = execFileSync(command, args, { env: {}, encoding: "utf8" });
   return [...lines.matchAll(/(?:^\t|=> )(\/.*?) (?=\(0x|=>)/gm)].map(([, path]) => path);
 }
 
@@ -23,7 +23,9 @@ function pathsIn(lines, program) {
 export const hostSystem = () => ({
   shell: realpathSync("/bin/sh"),
   readlink: realpathSync("/usr/bin/readlink"),
-  librariesOf: (program) => pathsIn(execFileSync("ldd", [program], { encoding: "utf8" }), program),
+  // The image has no `ld.so.cache`, so its loader would not find a library in a folder that only this host's cache names.
+  librariesOf: (program) =>
+    listLibraries([architectures[hostArchitecture()].loader, "--inhibit-cache"], program),
   fileOf: (path) => (existsSync(path) ? realpathSync(path) : undefined),
   originOf(file) {
     // dpkg may know a file in /usr/lib by its old place in /lib.
@@ -89,15 +91,8 @@ export function pinnedSystem(folder, arch) {
     shell: join(root, "bin/dash"),
     readlink: join(root, "bin/readlink"),
     librariesOf(program) {
-      const [command, ...args] = [
-        ...emulation,
-        fileOf(loader),
-        "--library-path",
-        folders.join(":"),
-        "--list",
-      ];
-      const lines = execFileSync(command, [...args, program], { env: {}, encoding: "utf8" });
-      return pathsIn(lines, program).map((path) => {
+      const command = [...emulation, fileOf(loader), "--library-path", folders.join(":")];
+      return listLibraries(command, program).map((path) => {
         if (fileOf(path) === undefined)
           throw new Error(`${program} needs ${path}, which no pinned package has`);
         return basename(path) === basename(loader) ? loader : join("/lib", triplet, basename(path));
