@@ -80,6 +80,8 @@ export async function makeDebianRoot(root: string, more: readonly string[]): Pro
     'tar --create --no-recursion --ignore-failed-read --directory=/ --files-from="$1/files" 2>/dev/null | ' +
     'tar --extract --keep-directory-symlink --directory="$1"';
   await run("sh", ["-c", copy, "sh", root], root);
+  // A library's link on this machine may lead to a newer file that belongs to no package.
+  await run("/usr/sbin/ldconfig", ["-r", root], root);
 
   const status = readFileSync("/var/lib/dpkg/status", "utf8").split("\n\n");
   const isChosen = (entry: string): boolean => chosen.has(/^Package: (.*)$/m.exec(entry)?.[1] ?? "");
