@@ -1,4 +1,5 @@
 /** The @grpc/grpc-js client over raw bytes, with promises. */
+import "../support/clients/address-as-server-name.mjs";
 import {
   type CallOptions,
   ChannelCredentials,
@@ -9,7 +10,6 @@ import {
   Metadata,
   type ServiceError,
 } from "@grpc/grpc-js";
-import { serverName } from "../support/clients/grpc-js-tls.js";
 
 const same = (bytes: Buffer): Buffer => bytes;
 /** A name alone is a method of the server in grpc-server.ts. */
@@ -22,7 +22,6 @@ export class GrpcJsClient {
     this.client = new Client(`127.0.0.1:${port}`, credentials, {
       "grpc.max_receive_message_length": -1,
       "grpc.use_local_subchannel_pool": 1,
-      ...(credentials._isSecure() && serverName()),
       ...options,
     });
   }

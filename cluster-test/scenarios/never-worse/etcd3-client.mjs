@@ -1,4 +1,5 @@
 /** npm's `etcd3` with its default settings, behind the protocol of test/interop/go/kv (../../clients/client-program.ts). */
+import "../../../test/support/clients/address-as-server-name.mjs";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { json } from "node:stream/consumers";
@@ -13,11 +14,7 @@ function clientOf({ endpoints, credentials: { caPem, certPem, keyPem, user, pass
     const [rootCertificate, certChain, privateKey] = [caPem, certPem, keyPem].map((pem) => Buffer.from(pem));
     const options = {
       hosts: endpoints,
-      ...(caPem !== "" && {
-        credentials: { rootCertificate, certChain, privateKey },
-        // See test/support/clients/grpc-js-tls.ts.
-        grpcOptions: { "grpc.ssl_target_name_override": "127.0.0.1." },
-      }),
+      ...(caPem !== "" && { credentials: { rootCertificate, certChain, privateKey } }),
       ...(user !== "" && { auth: { username: user, password } }),
     };
     clients.set(name, new Etcd3(options));

@@ -1,5 +1,5 @@
 import { Etcd3, type IOptions } from "etcd3";
-import { etcd3Tls } from "../../support/clients/grpc-js-tls.js";
+import { etcd3Tls } from "../../support/clients/etcd3-tls.js";
 import type { TargetCluster } from "../targets.js";
 
 const connectTimeoutMs = 60_000;

@@ -1,7 +1,7 @@
 import { text } from "node:stream/consumers";
 import { Etcd3 } from "etcd3";
 import { expect } from "vitest";
-import { etcd3Tls } from "../../support/clients/grpc-js-tls.js";
+import { etcd3Tls } from "../../support/clients/etcd3-tls.js";
 import { openPost } from "../../support/clients/http-post.js";
 import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { describeBinaries } from "./binaries.js";

@@ -13,7 +13,7 @@ import {
   type TlsFiles,
 } from "../../support/certificates/certificates.js";
 import { deferred } from "../../support/cleanup.js";
-import { etcd3Tls } from "../../support/clients/grpc-js-tls.js";
+import { etcd3Tls } from "../../support/clients/etcd3-tls.js";
 import { httpGet } from "../../support/clients/http-get.js";
 import { run } from "../../support/fakes/fake-host.js";
 import { runToEnd } from "../../support/processes/child-process.js";

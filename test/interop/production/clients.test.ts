@@ -11,7 +11,7 @@ import { Etcd3, type IOptions } from "etcd3";
 import type { BrowserContext, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { ClientProgram } from "../../../cluster-test/clients/client-program.js";
-import { etcd3Tls } from "../../support/clients/grpc-js-tls.js";
+import { etcd3Tls } from "../../support/clients/etcd3-tls.js";
 import { runToEnd } from "../../support/processes/child-process.js";
 import { type ClientFiles, SetupCluster, untilReady } from "../../support/processes/setup-cluster.js";
 import { goProgram, pythonDirectory, pythonInterpreter } from "../../support/tools/interop-clients.js";

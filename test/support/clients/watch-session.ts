@@ -1,5 +1,6 @@
 /** A raw Watch stream and a few KV calls, with grpc-js and the generated codecs but without our client library. */
 
+import "./address-as-server-name.mjs";
 import { readFileSync } from "node:fs";
 import * as grpc from "@grpc/grpc-js";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
@@ -21,7 +22,6 @@ import {
 import { Event_EventType } from "../../../src/gen/kv.js";
 import type { TlsFiles } from "../certificates/certificates.js";
 import { patienceMs } from "../patience.js";
-import { serverName } from "./grpc-js-tls.js";
 
 interface Codec<Message> {
   encode(message: Message): { finish(): Uint8Array };
@@ -49,7 +49,6 @@ export class RawClient {
       "grpc.max_receive_message_length": -1,
       "grpc.max_send_message_length": -1,
       "grpc.use_local_subchannel_pool": 1,
-      ...(tls && serverName()),
     });
   }
 
