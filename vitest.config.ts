@@ -9,6 +9,8 @@ export default defineConfig({
       "quorate/recipes": source("client/recipes/index.ts"),
     },
   },
+  // Otherwise syntax that Node.js has, such as `using`, would be rewritten.
+  oxc: { target: "node26" },
   test: {
     include: ["test/**/*.test.ts"],
     globalSetup: "test/support/vitest/old-build.mjs",

@@ -41,10 +41,14 @@ export class Nemesis {
     const endMs = Math.max(0, ...faults.map(({ startMs, lastsMs }) => startMs + lastsMs));
     const deadline = performance.now() + endMs + lateMsMax;
     // Some faults last until the cluster is healthy. For that they need the members that other faults have ended.
-    using _timer = setInterval(() => {
+    const timer = setInterval(() => {
       if (performance.now() > deadline) this.startEnded(faults);
     }, retryMs);
-    await Promise.all(faults.map((timed) => this.run(timed)));
+    try {
+      await Promise.all(faults.map((timed) => this.run(timed)));
+    } finally {
+      clearInterval(timer);
+    }
   }
 
   /** Resolves when all members are up and vote. Throws if a member has ended by itself, or one does not come back. */

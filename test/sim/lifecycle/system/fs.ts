@@ -34,7 +34,7 @@ export function fsModules(calls: FileCalls, process: Process) {
     const methods = Object.keys(promises)
       .map((name) => name.replace(/^f/, ""))
       .map((name) => [name, (promises[`f${name}`] ?? promises[name]!).bind(undefined, fd)]);
-    return { fd, ...Object.fromEntries(methods) };
+    return { fd, ...Object.fromEntries(methods), [Symbol.asyncDispose]: () => promises.close!(fd) };
   };
   return { fs, "fs/promises": { ...promises, open } };
 }

@@ -137,7 +137,7 @@ function globalsOf(process: Process, env: Readonly<Record<string, string>>) {
       now: uptimeMs,
       timeOrigin: nowMs(),
       get nodeTiming() {
-        return { idleTime: uptimeMs() };
+        return { idleTime: uptimeMs(), uvMetricsInfo: { loopCount: 0 } };
       },
     },
     Date: class extends Date {
@@ -177,6 +177,7 @@ function processObject(process: Process, env: Readonly<Record<string, string>>, 
     uptime: () => uptimeMs() / 1_000,
     cpuUsage: () => ({ user: 0, system: 0 }),
     memoryUsage: { rss: () => 0 },
+    constrainedMemory: () => 0,
     exit: (status: number): never => {
       process.end(status);
       throw new SimulatedCrash("exit");
