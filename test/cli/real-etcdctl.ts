@@ -24,10 +24,11 @@ export async function etcdctl(
   return { exitCode: child.exitCode ?? -1, out, error };
 }
 
-/** Removes what always differs between runs: log lines of Go's client and durations. */
+/** Removes what always differs: log lines of Go's client, durations, and the patch release of etcdctl. */
 export function comparableParts({ exitCode, out, error }: Outcome) {
   // Standard output is read as Latin-1, where the "µ" of a duration has two characters.
   const withoutTimes = (text: string): string => text.replace(/(took"?[ =:]+"?)[0-9.]+(Â?µ|m)?s/g, "$1…");
   const withoutLogs = error.replace(/^\{"level".*\n/gm, "");
-  return { exitCode, out: withoutTimes(out.toString("latin1")), error: withoutTimes(withoutLogs) };
+  const withoutPatch = out.toString("latin1").replace(/^(etcdctl version: \d+\.\d+)\.\d+/, "$1");
+  return { exitCode, out: withoutTimes(withoutPatch), error: withoutTimes(withoutLogs) };
 }
