@@ -41,5 +41,6 @@ export const noAdvice: readonly string[] = [
   "which quorate cannot open",
   "install quorate without",
   "quorate store image",
+  "quorate needs Node.js",
   "A quorate member has checked its access",
 ];
