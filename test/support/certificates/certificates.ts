@@ -94,7 +94,9 @@ export function makeAuthority(issued?: KeyPair): Authority {
   };
   if (issued === undefined) {
     const own = ["-keyout", at("ca.key"), "-out", at("ca.crt"), "-subj", "/CN=ca", "-days", `${lifeDays}`];
-    openssl("req", "-x509", ...newKey, ...own);
+    // Python refuses a CA without a key usage.
+    const usage = ["-addext", "keyUsage=critical,digitalSignature,keyCertSign,cRLSign"];
+    openssl("req", "-x509", ...newKey, ...own, ...usage);
   } else {
     writeFileSync(at("ca.key"), issued.key);
     writeFileSync(at("ca.crt"), issued.cert);
