@@ -1,7 +1,7 @@
 /** A member in memory whose log goes to a backup directory by the real archiver. */
 
 import { randomBytes } from "node:crypto";
-import { writeFile } from "node:fs/promises";
+import { appendFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { nextTurn } from "../../../src/base/async/next-turn.js";
 import { crc32c } from "../../../src/base/crc32c.js";
@@ -21,6 +21,7 @@ import { parseLocation } from "../../../src/extensions/backups/choose-series.js"
 import { findState } from "../../../src/extensions/backups/find-state.js";
 import { type ArchivedLog, LogArchiver } from "../../../src/extensions/backups/log-archiver.js";
 import { replayLog } from "../../../src/extensions/backups/replay-log.js";
+import { type BackupDisk, localDisk } from "../../../src/extensions/backups/storage/backup-disk.js";
 import { backupName } from "../../../src/extensions/backups/storage/backup-files.js";
 import { directoryArchive, writerOf } from "../../../src/extensions/backups/storage/open-archive.js";
 import { idOf } from "../../../src/extensions/backups/storage/segment-format.js";
@@ -45,6 +46,15 @@ export function stateOf(store: RevisionStore): Promise<ReplicatedState> {
     logger: silentLogger,
   });
 }
+
+/** Nobody stops these members, and Node.js throws when it collects a file that is still open. */
+const diskWithoutHandles: BackupDisk = {
+  ...localDisk,
+  async create(path) {
+    await writeFile(path, "");
+    return { writeFile: (bytes) => appendFile(path, bytes), datasync: async () => {}, close: async () => {} };
+  },
+};
 
 export class ArchivedMember implements ArchivedLog {
   readonly clusterId = 7n;
@@ -193,7 +203,7 @@ export class ArchivedMember implements ArchivedLog {
       nextStep: nextTurn,
       log: this,
       clock: this.clock,
-      writer: writerOf(this.archive, this.clock),
+      writer: writerOf(directoryArchive(this.directory, diskWithoutHandles), this.clock),
       failed,
     });
   }
