@@ -138,7 +138,8 @@ async function surviveOutage(context: TestContext): Promise<void> {
   const member = await site.start(site.oldKey).then(saved);
   site.proxy.handler = () => s3Error(503, "SlowDown", s3Keys.secretAccessKey);
   await site.kv.put("a", "1");
-  await logs(member, "SlowDown");
+  // Other requests to the bucket may log the error first.
+  await logs(member, "backup failed");
   await site.kv.put("b", "2");
   const shown = await Promise.all(["/health?verbose", "/metrics"].map((path) => member.get(path)));
   expect(JSON.stringify(shown)).toContain("SlowDown");
