@@ -4,7 +4,6 @@
  */
 import type { QuorateClient } from "../../src/client/index.js";
 import { Election, type Leadership, openSession } from "../../src/client/recipes/index.js";
-import { deferred } from "../../test/support/cleanup.js";
 import { checkHolds, type Hold } from "./locks.js";
 import { type Breach, Clients, type Timed, textOf, type Workload, withoutFaults } from "./workload.js";
 
@@ -60,12 +59,15 @@ export class Elections implements Workload {
 
   private async campaign(client: QuorateClient, name: string): Promise<void> {
     const session = await openSession(client, { ttlSeconds });
-    await using _session = deferred(() => session.close());
-    const signal = AbortSignal.any([session.lost, AbortSignal.timeout(waitMs)]);
-    const election = new Election(client, `${this.prefix}leader`);
-    const leadership = await election.campaign(session, this.newValue(), { signal });
-    await this.lead(leadership, name);
-    if (Math.random() < 0.5) await leadership.resign();
+    try {
+      const signal = AbortSignal.any([session.lost, AbortSignal.timeout(waitMs)]);
+      const election = new Election(client, `${this.prefix}leader`);
+      const leadership = await election.campaign(session, this.newValue(), { signal });
+      await this.lead(leadership, name);
+      if (Math.random() < 0.5) await leadership.resign();
+    } finally {
+      await session.close();
+    }
   }
 
   private async lead(leadership: Leadership, name: string): Promise<void> {

@@ -4,7 +4,6 @@
  */
 import type { QuorateClient } from "../../src/client/index.js";
 import { type HeldLock, Mutex, openSession } from "../../src/client/recipes/index.js";
-import { deferred } from "../../test/support/cleanup.js";
 import { type Breach, Clients, outcomeOf, type Timed, type Workload, withoutFaults } from "./workload.js";
 
 const ttlSeconds = 5;
@@ -69,12 +68,15 @@ export class Locks implements Workload {
 
   private async step(client: QuorateClient, name: string): Promise<void> {
     const session = await openSession(client, { ttlSeconds });
-    await using _session = deferred(() => session.close());
-    const signal = AbortSignal.any([session.lost, AbortSignal.timeout(waitMs)]);
-    const held = await new Mutex(session, `${this.prefix}lock`).lock({ signal });
-    await this.hold(client, name, held);
-    // Without this, the lock ends with the session.
-    if (Math.random() < 0.5) await held.unlock();
+    try {
+      const signal = AbortSignal.any([session.lost, AbortSignal.timeout(waitMs)]);
+      const held = await new Mutex(session, `${this.prefix}lock`).lock({ signal });
+      await this.hold(client, name, held);
+      // Without this, the lock ends with the session.
+      if (Math.random() < 0.5) await held.unlock();
+    } finally {
+      await session.close();
+    }
   }
 
   private async hold(client: QuorateClient, name: string, held: HeldLock): Promise<void> {

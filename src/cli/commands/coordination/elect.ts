@@ -61,7 +61,7 @@ async function campaign(
   proposal: string,
   signal: AbortSignal,
 ): Promise<void> {
-  await using session = await openSession(client);
+  const session = await openSession(client);
   try {
     const leadership = await new Election(client, name).campaign(session, argumentBytes(proposal), {
       signal,
@@ -76,5 +76,7 @@ async function campaign(
       throw cliError("context canceled");
     }
     throw error instanceof RecipeError ? sessionExpired() : error;
+  } finally {
+    await session[Symbol.asyncDispose]();
   }
 }

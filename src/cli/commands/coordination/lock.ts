@@ -34,10 +34,14 @@ $ lock <lockname> -- ls -l`,
     const interrupted = context.host.untilInterrupted();
     const client = (await context.session()).client();
     const ttlSeconds = context.flags.number("ttl");
-    await using session = await openSession(client, ttlSeconds > 0 ? { ttlSeconds } : {});
-    const held = await acquire(session, name, interrupted);
-    if (command.length > 0) await runLocked(context, held, command);
-    else await holdLock(context, held, interrupted);
+    const session = await openSession(client, ttlSeconds > 0 ? { ttlSeconds } : {});
+    try {
+      const held = await acquire(session, name, interrupted);
+      if (command.length > 0) await runLocked(context, held, command);
+      else await holdLock(context, held, interrupted);
+    } finally {
+      await session[Symbol.asyncDispose]();
+    }
   },
 };
 
