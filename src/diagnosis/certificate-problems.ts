@@ -43,6 +43,8 @@ export function expiringProblems(members: readonly ReportingMember[]): readonly 
 
 function unusableProblems(member: ReportingMember): readonly Problem[] {
   return (member.certificates?.faults?.unusable ?? []).map(({ reason, effect }) => ({
+    code: "certificate_file_unusable",
+    members: [shownName(member)],
     text: `${shownName(member)} cannot use a certificate file: ${reason}`,
     advice: `${effect}. ${repairAdvice}`,
   }));
@@ -55,18 +57,22 @@ function handshakeProblems(members: readonly ReportingMember[]): readonly Proble
     (member.certificates?.faults?.failedHandshakes ?? [])
       .filter(({ peer }) => !changing.includes(peer))
       .map(({ peer, reason }) => ({
-        both: [shownName(member), peer].sort().join(" and "),
+        both: [shownName(member), peer].sort(),
         detail: `From ${shownName(member)} to ${peer}: ${reason.replaceAll('"', "'")}`,
       })),
   );
-  return grouped(failed, ({ both }) => both).map((same) => ({
-    text: `${same[0]!.both} depend on their open connections: a new one fails for a certificate`,
+  return grouped(failed, ({ both }) => both.join()).map((same) => ({
+    code: "peer_tls_failing",
+    members: same[0]!.both,
+    text: `${same[0]!.both.join(" and ")} depend on their open connections: a new one fails for a certificate`,
     advice: [handshakeAdvice, ...same.map(({ detail }) => detail)].join(". "),
   }));
 }
 
 function unreadableProblems(member: ReportingMember): readonly Problem[] {
   return (member.certificates?.unreadable ?? []).map((reason) => ({
+    code: "certificate_file_unusable",
+    members: [shownName(member)],
     text: `${shownName(member)} cannot read a certificate file, so its expiry is unknown: ${reason}`,
     advice: repairAdvice,
   }));
@@ -76,6 +82,8 @@ function unreadableProblems(member: ReportingMember): readonly Problem[] {
 export function firstRenewalNotes(members: readonly ReportingMember[]): readonly Problem[] {
   const waiting = ownOf(members).filter(({ isDue, awaitsFirstRenewal }) => !isDue && awaitsFirstRenewal);
   return byFile(waiting).map((same) => ({
+    code: "certificate_not_renewed",
+    members: namesOf(same),
     text: `${textOf(same)}, and has not been renewed since the member started`,
     advice: firstRenewalAdvice,
   }));
@@ -96,6 +104,8 @@ function ownOf(members: readonly ReportingMember[]): readonly MemberCertificate[
 
 function dueProblems(found: readonly MemberCertificate[]): readonly Problem[] {
   return byFile(found).map((same) => ({
+    code: `${same[0]!.isCa ? "ca" : "certificate"}_${same[0]!.leftMs < 0 ? "expired" : "expiring"}`,
+    members: namesOf(same),
     text: textOf(same),
     advice: same[0]!.isAutomatic ? automaticAdvice : renewalAdvice,
   }));
@@ -110,9 +120,12 @@ function titleOf({ isCa, subject, file }: OwnCertificate): string {
   return isCa ? `The CA ${subject} in ${file}` : `The certificate ${file}`;
 }
 
+function namesOf(same: readonly MemberCertificate[]): readonly string[] {
+  return [...new Set(same.map(({ name }) => name))].sort();
+}
+
 function textOf(same: readonly MemberCertificate[]): string {
-  const names = [...new Set(same.map(({ name }) => name))].sort().join(", ");
-  return `${titleOf(same[0]!)} of ${names} ${endText(same[0]!)}`;
+  return `${titleOf(same[0]!)} of ${namesOf(same).join(", ")} ${endText(same[0]!)}`;
 }
 
 function clientProblems(members: readonly ReportingMember[]): readonly Problem[] {
@@ -121,15 +134,28 @@ function clientProblems(members: readonly ReportingMember[]): readonly Problem[]
     .flatMap(({ clients, nowMs }) => clients.map((one) => ({ ...one, leftMs: one.endMs - nowMs })))
     .sort((a, b) => a.endMs - b.endMs);
   const advice = `${renewalAdvice}, but a client may need one. This is reported until it connects with the new certificate`;
-  const problems = grouped(all, ({ user, endMs }) => `${user} ${dayOf(endMs)}`).map((same) => {
+  const problems = grouped(all, ({ user, endMs }) => `${user} ${dayOf(endMs)}`).map((same): Problem => {
     const first = same[0]!;
     const addresses = [...new Set(same.map(({ address }) => address || "a unix socket"))].sort().join(", ");
     const who = first.user === "" ? "a client" : `the user ${first.user}`;
-    return { text: `The certificate of ${who} at ${addresses} ${endText(first)}`, advice };
+    return {
+      code: "client_certificate_expiring",
+      members: [],
+      text: `The certificate of ${who} at ${addresses} ${endText(first)}`,
+      advice,
+    };
   });
   const more = Math.max(0, ...reports.map(({ moreClients }) => moreClients));
   if (more === 0) return problems;
-  return [...problems, { text: `The certificates of at least ${more} more clients expire soon`, advice }];
+  return [
+    ...problems,
+    {
+      code: "client_certificate_expiring",
+      members: [],
+      text: `The certificates of at least ${more} more clients expire soon`,
+      advice,
+    },
+  ];
 }
 
 function grouped<Item>(items: readonly Item[], keyOf: (item: Item) => string): readonly (readonly Item[])[] {

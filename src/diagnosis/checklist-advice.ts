@@ -1,6 +1,7 @@
 /** What a cluster lacks of the production checklist, and the fallbacks of its members. A trial needs none of it, so these are no problems. */
 import type { Fallback, Safeguards } from "../gen/quorate.js";
 import { type Problem, shownName } from "./cluster-view.js";
+import type { ProblemCode } from "./problem-codes.js";
 
 interface ReportingMember {
   readonly name: string;
@@ -13,17 +14,27 @@ interface ReportingMember {
 export function checklistAdvice(members: readonly ReportingMember[]): readonly Problem[] {
   const lacking = (safeguard: keyof Safeguards) =>
     members.filter(({ load }) => load?.safeguards?.[safeguard] === false);
-  const atMembers = (safeguard: keyof Safeguards, text: string, advice: string): readonly Problem[] => {
+  const atMembers = (
+    safeguard: keyof Safeguards,
+    code: ProblemCode,
+    text: string,
+    advice: string,
+  ): readonly Problem[] => {
     const names = lacking(safeguard).map(shownName);
-    return names.length === 0 ? [] : [{ text: `${text} at ${names.join(", ")}`, advice }];
+    return names.length === 0
+      ? []
+      : [{ code, members: names, text: `${text} at ${names.join(", ")}`, advice }];
   };
-  const noBackups = {
+  const noBackups: Problem = {
+    code: "no_backups",
+    members: [],
     text: "No member saves continuous backups",
     advice: "Replication repeats a wrong delete. Set --backup-dir, unless you save snapshots in another way",
   };
   return [
     ...atMembers(
       "autoCompaction",
+      "no_auto_compaction",
       "Auto-compaction is off",
       "History grows until writes fail. Set --auto-compaction-retention 1h, unless a client compacts, as Kubernetes does",
     ),
@@ -31,11 +42,13 @@ export function checklistAdvice(members: readonly ReportingMember[]): readonly P
     ...(members.length > 0 && lacking("backups").length === members.length ? [noBackups] : []),
     ...atMembers(
       "clientTls",
+      "no_client_tls",
       "A client port serves without TLS",
       "Use https in --listen-client-urls and --advertise-client-urls, with --cert-file and --key-file",
     ),
     ...atMembers(
       "peerTls",
+      "no_peer_tls",
       "A peer port serves without TLS",
       "Restart each member with --peer-cert-file, --peer-key-file and --peer-trusted-ca-file. Store a second URL for each: quorate member update NAME --peer-urls=HTTP-URL,HTTPS-URL. Only then use https in --listen-peer-urls, --initial-advertise-peer-urls and --initial-cluster",
     ),
@@ -48,6 +61,7 @@ function fallbackAdvice(members: readonly ReportingMember[]): readonly Problem[]
   const fallbacks = members.flatMap(({ load }) => load?.fallbacks ?? []);
   return [...new Map(fallbacks.map(({ text, advice }) => [text, advice]))].map(([text, advice]) => {
     const affected = members.filter(({ load }) => load?.fallbacks?.some((each) => each.text === text));
-    return { text: `${text} at ${affected.map(shownName).join(", ")}`, advice };
+    const names = affected.map(shownName);
+    return { code: "runtime_fallback", members: names, text: `${text} at ${names.join(", ")}`, advice };
   });
 }

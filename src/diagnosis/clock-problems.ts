@@ -13,15 +13,17 @@ export function clockProblems(members: readonly MemberView[]): readonly Problem[
   const most = Math.max(0, ...agreeing);
   if (most === clocks.length) return [];
   if (2 * most <= clocks.length) {
-    const names = clocks.map(({ name }) => name).join(", ");
+    const names = clocks.map(({ name }) => name);
     const times = clocks.map(({ atMs }) => atMs);
-    const text = `The clocks of ${names} differ by up to ${shown(Math.max(...times) - Math.min(...times))}`;
-    return [{ text, advice, page: "members" }];
+    const text = `The clocks of ${names.join(", ")} differ by up to ${shown(Math.max(...times) - Math.min(...times))}`;
+    return [{ code: "clock_skewed", members: names, text, advice, page: "members" }];
   }
   const right = clocks[agreeing.indexOf(most)]!.atMs;
   return clocks
     .filter(({ atMs }) => !near(atMs, right))
     .map(({ name, atMs }) => ({
+      code: "clock_skewed",
+      members: [name],
       text: `The clock of ${name} is ${shown(Math.abs(atMs - right))} ${atMs > right ? "ahead of" : "behind"} the others`,
       advice,
       page: "members",

@@ -1,6 +1,7 @@
 /** How a cluster does, for `quorate top` and the first screen of the dashboard. Pure: the dashboard runs it in a browser. */
 import type { CertificateReport } from "../gen/quorate.js";
 import type { MembershipReport, Trouble } from "../gen/trouble.js";
+import type { ProblemCode } from "./problem-codes.js";
 
 export interface MemberView {
   readonly id: string;
@@ -146,6 +147,9 @@ export function joiningOf(
 
 /** What is wrong now, and what to do. */
 export interface Problem {
+  readonly code: ProblemCode;
+  /** The names of the members that it is about. Empty for the cluster as a whole. */
+  readonly members: readonly string[];
   readonly text: string;
   readonly advice: string;
   /** The page of the dashboard that helps. */

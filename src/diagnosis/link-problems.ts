@@ -78,16 +78,19 @@ export function hasDividedQuorum(members: readonly MemberView[]): boolean {
 
 /** `waiting`: those whose process runs, but not as a member. */
 export function noLeaderProblem(members: readonly MemberView[], waiting: readonly MemberView[]): Problem {
-  const text = "No leader answers: writes wait";
+  const problem = { code: "no_leader", members: [], text: "No leader answers: writes wait" } as const;
   const unknown = members.filter((member) => isLost(member, members) && !isKnownToRun(member, members));
   if (unknown.length === 0)
-    return { text, advice: "A majority must reach each other. An election takes some seconds" };
+    return { ...problem, advice: "A majority must reach each other. An election takes some seconds" };
   if (unknown.every((member) => waiting.includes(member)))
-    return { text, advice: "A majority must run with its data. A process that waits does not count" };
+    return { ...problem, advice: "A majority must run with its data. A process that waits does not count" };
   const answering = members.filter(({ status }) => status !== undefined).map(shownName);
   const otherwise =
     answering.length === 0 ? "" : `. If they run, ${answering.join(" and ")} cannot reach them`;
-  return { text, advice: `Start the members that are down. A majority must run with its data${otherwise}` };
+  return {
+    ...problem,
+    advice: `Start the members that are down. A majority must run with its data${otherwise}`,
+  };
 }
 
 function isKnownToRun(
@@ -120,6 +123,8 @@ export function linkProblems(members: readonly MemberView[]): readonly Problem[]
       .filter((member) => !isApart(member.status!) && !isCatchingUp(member, members))
       .map(
         (member): Problem => ({
+          code: "member_cut_off",
+          members: [shownName(member)],
           text: `${shownName(member)} does not reach the leader: its writes wait`,
           advice: reasonsOf(member, leader!),
           page: "members",
@@ -129,6 +134,8 @@ export function linkProblems(members: readonly MemberView[]): readonly Problem[]
       .filter(([one, other]) => one.brokenLinks?.has(other.id) || other.brokenLinks?.has(one.id))
       .map(
         ([one, other]): Problem => ({
+          code: "link_broken",
+          members: [shownName(one), shownName(other)],
           text: `${shownName(one)} and ${shownName(other)} do not reach each other`,
           advice: `${consequenceOf(one, other, members)}. ${reasonsOf(one, other)}`,
           page: "members",
@@ -139,7 +146,7 @@ export function linkProblems(members: readonly MemberView[]): readonly Problem[]
 
 /** A member that does not answer here. The others may know more. */
 export function silentProblem(member: MemberView, members: readonly MemberView[]): Problem {
-  const page = "members";
+  const about = { members: [shownName(member)], page: "members" } as const;
   const refusing = members.find(({ brokenLinks }) => brokenLinks?.get(member.id)?.isRefusal);
   const repair =
     hasLeader(members) && member.name !== ""
@@ -147,47 +154,55 @@ export function silentProblem(member: MemberView, members: readonly MemberView[]
       : "";
   if (member.isStranger || refusing !== undefined)
     return {
+      code: "data_foreign",
+      ...about,
       text: `${shownName(member)} runs, but does not belong to this cluster`,
       advice: `Look at its --data-dir${repair}${refusing ? `. ${reasonsOf(refusing, member)}` : ""}`,
-      page,
     };
   if (member.showsExpiredCertificate)
     return {
+      code: "certificate_rejected",
+      ...about,
       text: `${shownName(member)} runs, but its certificate for clients has expired or is not yet valid`,
       advice: renewalAdvice,
     };
   // It publishes its name and its client URLs once it has the data, so nobody can ask it yet.
   if (member.name === "" && !isLost(member, members))
     return {
+      code: "member_joining",
+      ...about,
       text: `The new member ${shownName(member)} runs, but has not caught up yet`,
       advice: "If that lasts, look at its log and its free disk space",
-      page,
     };
   const tried = member.urls.length > 0 ? `. Tried: ${member.urls.join(", ")}` : "";
   if (!isLost(member, members))
     return {
+      code: "member_unreachable",
+      ...about,
       text: `${shownName(member)} does not answer here, but the cluster reaches it`,
       advice: `It is connected to ${connectedTo(member, members).map(shownName).join(" and ")}. Check the network path from here to its client port${tried}`,
-      page,
     };
   const reasons = members.flatMap((other) => reasonFrom(other, member) ?? []).join(". ");
   if (isKnownToRun(member, members))
     return {
+      code: "peer_tls_failing",
+      ...about,
       text: `${shownName(member)} runs, but its TLS connections to other members fail`,
       advice: `Look at the peer certificates and --peer-trusted-ca-file. ${reasons}`,
-      page,
     };
   if (member.name === "" && !member.joining?.name)
     return {
+      code: "member_unstarted",
+      ...about,
       text: `The unstarted member ${shownName(member)} does not answer`,
       advice: "Start it with the flags that `member add` has printed, or remove it",
-      page,
     };
   const isConfirmed = members.some(({ brokenLinks }) => brokenLinks?.has(member.id));
   return {
+    code: "member_down",
+    ...about,
     text: `${shownName(member)} does not answer${isConfirmed ? ", neither here nor to other members" : ""}`,
     advice: `It is down, cut off or overloaded. Look at its process and its log${tried}${reasons && `. ${reasons}`}`,
-    page,
   };
 }
 

@@ -1,8 +1,9 @@
 /** What the members of a self-managed cluster report. Pure: the dashboard runs it in a browser. */
 import { timestampText } from "../base/text/quantities.js";
-import type { ReportedChange } from "../gen/trouble.js";
-import type { MemberView, Problem } from "./cluster-view.js";
+import type { MembershipProblem, ReportedChange } from "../gen/trouble.js";
+import { type MemberView, type Problem, shownName } from "./cluster-view.js";
 import { hasDividedQuorum } from "./link-problems.js";
+import { isProblemCode } from "./problem-codes.js";
 
 export function membershipProblems(members: readonly MemberView[]): readonly Problem[] {
   // Beside a leader, a member without a quorum is only cut off. Its advice to force it would split the cluster.
@@ -10,9 +11,22 @@ export function membershipProblems(members: readonly MemberView[]): readonly Pro
   // The same advice would give up writes that are not lost: these members only have to connect.
   if (!isLed && hasDividedQuorum(members)) return [];
   return members
-    .flatMap(({ status }) => (status?.hasLeader === isLed ? (status.membership?.problems ?? []) : []))
-    .filter(({ text }, at, all) => all.findIndex((first) => first.text === text) === at)
-    .map(({ text, advice }) => ({ text: text.replaceAll('"', "'"), advice, page: "members" }));
+    .filter(({ status }) => status?.hasLeader === isLed)
+    .flatMap((member) => member.status?.membership?.problems?.map((one) => problemOf(one, member)) ?? [])
+    .filter(({ text }, at, all) => all.findIndex((first) => first.text === text) === at);
+}
+
+function problemOf(
+  { code = "membership_waiting", text, advice }: MembershipProblem,
+  from: MemberView,
+): Problem {
+  return {
+    code: isProblemCode(code) ? code : "unknown",
+    members: code === "quorum_lost" ? [shownName(from)] : [],
+    text: text.replaceAll('"', "'"),
+    advice,
+    page: "members",
+  };
 }
 
 /** The last changes that the cluster has begun by itself, oldest first, each with its time. */

@@ -20,8 +20,9 @@ import {
   silentProblem,
 } from "./link-problems.js";
 import { membershipProblems } from "./membership.js";
+import type { ProblemCode } from "./problem-codes.js";
 import { rebuildProblems, toleranceProblems } from "./tolerance-problems.js";
-import { isApart, isConflict, isTwin, troubleProblems } from "./trouble-problems.js";
+import { isApart, isTwin, troubleProblems } from "./trouble-problems.js";
 
 /** A member this far behind does not catch up by itself under load. */
 const lagEntries = 5_000;
@@ -41,29 +42,27 @@ const slowWriteMs = 200;
 const mainShare = 0.5;
 
 /** The most urgent comes first. */
-export function problemsOf(
-  view: ClusterView,
-  waiting: readonly { readonly name: string }[] = [],
-): readonly Problem[] {
+export function problemsOf(view: ClusterView, waiting: readonly Problem[] = []): readonly Problem[] {
   const { members, alarms, newestIndex } = view;
   const problems: Problem[] = [];
   const silent = members.filter(isSilent);
   const said = troubleProblems(members);
+  const saidOf = (...codes: readonly ProblemCode[]) => said.filter(({ code }) => codes.includes(code));
   // The symptoms of a copy are not those of its member.
-  const twins = said.filter(({ kind }) => kind === "twin");
+  const twins = saidOf("member_copied");
   if (twins.length > 0 && members.some(({ status, id }) => isTwin(status, BigInt(id)))) return twins;
   // Advice to repair this cluster would keep a second one alive.
-  const replaced = said.filter(({ kind }) => kind === "replaced");
+  const replaced = saidOf("cluster_replaced");
   if (replaced.length > 0) return replaced;
   // The view then mixes two clusters, so the usual advice could cost the only copy.
-  const survivors = said.filter(({ kind }) => kind === "survivor");
+  const survivors = saidOf("data_survived");
   if (survivors.length > 0) return survivors;
-  const conflicts = said.filter(({ kind }) => isConflict(kind));
+  const conflicts = saidOf("data_foreign");
   if (conflicts.length > 0) return [...conflicts, ...toleranceProblems(members)];
   // The links of such a member are down on purpose, and it knows which member the cluster needs.
-  const rolledBack = said.filter(({ kind }) => kind === "rolledBack");
+  const rolledBack = saidOf("member_rolled_back");
   if (rolledBack.length > 0 && !hasLeader(members)) return rolledBack;
-  const apart = said.filter(({ kind }) => kind === "apart");
+  const apart = saidOf("member_apart");
   // All that answer know of no cluster, and so where nobody else is.
   if (apart.length > 0 && apart.length + silent.length === members.length)
     return [...apart, ...membershipProblems(members)];
@@ -71,22 +70,22 @@ export function problemsOf(
   const causes = [
     ...apart,
     ...rolledBack,
-    ...said.filter(
-      ({ kind }) => kind === "twin" || kind === "disk" || kind === "peerUrl" || kind === "overload",
-    ),
+    ...saidOf("member_copied", "disk_full", "peer_url_unreachable", "member_overloaded"),
   ];
   problems.push(...expiredProblems(members), ...causes);
   for (const { alarm, memberID } of alarms) {
     if (alarm === "CORRUPT") problems.push({ ...corruptionProblem(memberID, members), page: "members" });
     else if (alarm === "NOSPACE")
       problems.push({
+        code: "store_full",
+        members: [],
         text: "The store is full: requests that add data are refused",
         advice: "Delete keys and compact, or raise --quota-backend-bytes. What takes the space: quorate size",
         page: "space",
       });
   }
   // A waiting process has said itself why it does not answer as a member.
-  const explained = silent.filter((member) => waiting.some(({ name }) => name === shownName(member)));
+  const explained = silent.filter((member) => waiting.some((one) => one.members.includes(shownName(member))));
   const unexplained = silent.filter(
     (member) => !explained.includes(member) && !isCatchingUp(member, members),
   );
@@ -101,6 +100,8 @@ export function problemsOf(
       status === undefined || isApart(status) || joining?.isRebuilt ? 0 : newestIndex - status.appliedIndex;
     if (lag > lagEntries)
       problems.push({
+        code: "member_lagging",
+        members: [shownName(member)],
         text: `${shownName(member)} is ${lag} entries behind`,
         advice: "Its disk or its network is slow, or it has just started",
       });
@@ -120,6 +121,8 @@ export function problemsOf(
 function corruptionProblem(id: string, members: readonly MemberView[]): Problem {
   if (id === "0")
     return {
+      code: "data_corrupt",
+      members: [],
       text: "The data of the members differ, and no majority agrees: writes are refused",
       advice:
         "Compare them: quorate endpoint hashkv --cluster. Keep a member whose data are right, and rebuild each other one: quorate member repair NAME. Then end the alarm: quorate alarm disarm",
@@ -127,10 +130,14 @@ function corruptionProblem(id: string, members: readonly MemberView[]): Problem 
   const member = members.find((one) => one.id === id);
   if (member === undefined)
     return {
+      code: "data_corrupt",
+      members: [],
       text: "A removed member had other data than the others",
       advice: "Writes are refused until you end its alarm: quorate alarm disarm",
     };
   return {
+    code: "data_corrupt",
+    members: [shownName(member)],
     text: `${shownName(member)} has other data than the others`,
     advice: `Writes are refused. Rebuild it from the others: quorate member repair ${BigInt(id).toString(16)}`,
   };
@@ -141,6 +148,8 @@ function exposureProblems(members: readonly MemberView[]): readonly Problem[] {
   return [...new Set(members.flatMap(({ peerExposure }) => peerExposure ?? []))].map((reason) => {
     const names = members.filter(({ peerExposure }) => peerExposure === reason).map(shownName);
     return {
+      code: "peer_port_exposed",
+      members: names,
       text: `The peer port of ${names.join(", ")} admits clients: ${reason}`,
       advice: `They can read and write all data there. ${blockerAdvice.peer_port}`,
     };
@@ -154,6 +163,8 @@ function paceProblems({ members, callers = [] }: ClusterView): readonly Problem[
     const { syncP99Ms = 0 } = member.pace ?? {};
     if (syncP99Ms >= slowSyncMs)
       problems.push({
+        code: "disk_slow",
+        members: [shownName(member)],
         text: `${shownName(member)} waits for its disk: one write in a hundred takes more than ${Math.round(syncP99Ms)} ms`,
         advice:
           "Find what else writes to this disk (iostat -x 1), or give the log its own disk: stop the member, move member/wal there, and name it in --wal-dir",
@@ -163,6 +174,8 @@ function paceProblems({ members, callers = [] }: ClusterView): readonly Problem[
   const slowest = Math.max(0, ...members.map(({ pace }) => pace?.writeP50Ms ?? 0));
   if (problems.length === 0 && slowest >= slowWriteMs)
     problems.push({
+      code: "writes_slow",
+      members: [],
       text: `Half of the writes take more than ${Math.round(slowest)} ms, although disks and CPUs are idle`,
       advice:
         "Look at the network between the members: etcd_network_peer_round_trip_time_seconds. Large transactions are slow too",
@@ -178,12 +191,16 @@ function cpuProblems(members: readonly MemberView[], callers: readonly BusyCalle
     hasMuchWork ||= cpuShare + cpuWaitShare >= busyShare;
     if (cpuShare >= busyShare)
       problems.push({
+        code: "cpu_saturated",
+        members: [shownName(member)],
         text: `${shownName(member)} saturates its CPU core (${Math.round(100 * cpuShare)} %)`,
         advice: `Requests wait for it. Spread the clients over all members. What it does: ${shell`go tool pprof ${member.urls[0] ?? "URL"}/debug/pprof/profile`} (with --enable-pprof)`,
       });
     // Without requests, nobody notices.
     else if (cpuWaitShare >= waitShare && requestsPerSecond >= 1)
       problems.push({
+        code: "cpu_contended",
+        members: [shownName(member)],
         text: `${shownName(member)} waits for a CPU ${Math.round(100 * cpuWaitShare)} % of the time`,
         advice: "Other processes on its host use the CPUs: check top, or the limits of its container",
       });
@@ -197,6 +214,8 @@ function cpuProblems(members: readonly MemberView[], callers: readonly BusyCalle
     (caller) => caller !== undefined,
   ))
     problems.push({
+      code: "busy_client",
+      members: [],
       text: `The ${kind} ${name} makes ${Math.round((100 * requestsPerSecond) / all)} % of all requests: ${Math.round(requestsPerSecond)} a second`,
       advice:
         kind === "address"
@@ -231,6 +250,8 @@ function spaceProblems(members: readonly MemberView[], alarms: readonly Alarm[])
   if (fullest < fullShare || alarms.some(({ alarm }) => alarm === "NOSPACE")) return [];
   return [
     {
+      code: "store_almost_full",
+      members: [],
       text: `The store is ${Math.floor(100 * fullest)} % full`,
       advice:
         "Delete keys and compact, or raise --quota-backend-bytes. When it is full, it refuses new data. What takes the space: quorate size",

@@ -6,6 +6,8 @@ export function rebuildProblems(members: readonly MemberView[]): readonly Proble
   return members
     .filter(({ joining }) => joining?.isRebuilt)
     .map((member) => ({
+      code: "member_rebuilding",
+      members: [shownName(member)],
       text: `${shownName(member)} is being rebuilt, and has no vote yet`,
       advice:
         "It is promoted when it has all data. Stop no other member until then. If that lasts, look at its log and its free disk space",
@@ -21,8 +23,15 @@ export function toleranceProblems(members: readonly MemberView[]): readonly Prob
     ({ joining, status }) => joining !== undefined || (status?.membership?.size ?? 0) > voters,
   );
   if (spare === 0 && (isReduced || awaitsVoter))
-    return [{ text: "No further member may fail", advice: "If one more stops, writes stop too" }];
+    return [
+      {
+        code: "low_tolerance",
+        members: [],
+        text: "No further member may fail",
+        advice: "If one more stops, writes stop too",
+      },
+    ];
   if (spare <= 0 || !isReduced) return [];
   const text = `Only ${spare} further ${spare === 1 ? "member" : "members"} may fail`;
-  return [{ text, advice: `If ${spare + 1} more stop, writes stop too` }];
+  return [{ code: "low_tolerance", members: [], text, advice: `If ${spare + 1} more stop, writes stop too` }];
 }

@@ -3,6 +3,7 @@ import { shell } from "../base/text/printed-text.js";
 import { besideEtcdAdvice } from "../core/membership/own-program.js";
 import type { Degraded, OtherPlace, Overload, Trouble } from "../gen/trouble.js";
 import { type MemberStatus, type MemberView, type Problem, shownName } from "./cluster-view.js";
+import type { ProblemCode } from "./problem-codes.js";
 
 type TroubleKind = NonNullable<Trouble["kind"]> | { readonly $case: "unknown" };
 
@@ -14,9 +15,36 @@ interface ReportedTrouble {
   readonly advice: string | undefined;
 }
 
-interface TroubleProblem extends Problem {
-  readonly kind: TroubleKind["$case"];
-}
+/** The words of a problem. Its code and its members follow from the kind of the trouble. */
+type Wording = Omit<Problem, "code" | "members">;
+
+/** Each kind's code, and whom it is about: the member that reports it, the one that it names, or the whole cluster. */
+const kinds: Record<TroubleKind["$case"], readonly [ProblemCode, "reporter" | "named" | "cluster"]> = {
+  apart: ["member_apart", "reporter"],
+  survivor: ["data_survived", "named"],
+  twin: ["member_copied", "named"],
+  foreign: ["data_foreign", "named"],
+  replaced: ["cluster_replaced", "cluster"],
+  rolledBack: ["member_rolled_back", "named"],
+  degraded: ["member_degraded", "reporter"],
+  overload: ["member_overloaded", "reporter"],
+  peerUrl: ["peer_url_unreachable", "reporter"],
+  disk: ["disk_full", "reporter"],
+  memory: ["memory_full", "reporter"],
+  backup: ["backup_failing", "reporter"],
+  rival: ["split_brain", "cluster"],
+  standby: ["standby_lagging", "cluster"],
+  following: ["cluster_is_standby", "cluster"],
+  successor: ["cluster_switched_over", "cluster"],
+  saved: ["diverged_writes_saved", "reporter"],
+  flag: ["standby_flag_ignored", "reporter"],
+  fenced: ["primary_fenced", "cluster"],
+  unreachable: ["site_unreachable", "reporter"],
+  login: ["site_login_failing", "reporter"],
+  clock: ["site_clock_skewed", "reporter"],
+  quota: ["site_quota_too_small", "cluster"],
+  unknown: ["unknown", "reporter"],
+};
 
 /** The procedure with which docs/operate/space.md opens. `endpoint status` would show an old revision at a member that has paused. */
 const fullDiskAdvice =
@@ -28,18 +56,21 @@ const peerUrlAdvice =
 const backupAdvice = "Look at --backup-dir and its disk or bucket. A new environment needs a restart";
 
 /** The problems from the members' statuses. Several reports about the same other cluster become one problem. */
-export function troubleProblems(members: readonly MemberView[]): readonly TroubleProblem[] {
+export function troubleProblems(members: readonly MemberView[]): readonly Problem[] {
   const own = members.flatMap(({ urls }) => urls).join(",");
   const isLed = members.some(({ status }) => status?.hasLeader && !isApart(status));
-  const found = new Map<string, TroubleProblem>();
+  const found = new Map<string, Problem>();
   // Only the leader of a standby knows why it does not get on.
   const leaderFirst = members.toSorted((a, b) => Number(b.status?.isLeader) - Number(a.status?.isLeader));
   for (const member of leaderFirst)
     for (const trouble of troublesIn(member.status)) {
-      const { kind } = trouble;
-      const { about, ...problem } = problemOf(trouble, shownName(member), { own, isLed });
-      const key = `${kind.$case} ${about}`;
-      if (!found.has(key)) found.set(key, { ...problem, kind: kind.$case });
+      const [code, whom] = kinds[trouble.kind.$case] ?? kinds.unknown;
+      const { about, ...wording } = problemOf(trouble, shownName(member), { own, isLed });
+      const named = members.filter(({ id }) => BigInt(id).toString(16) === about);
+      const names = { reporter: [member], named, cluster: [] }[whom].map(shownName);
+      const key = `${code} ${about}`;
+      const first = found.get(key) ?? { code, members: [], ...wording };
+      found.set(key, { ...first, members: [...new Set([...first.members, ...names])].sort() });
     }
   return [...found.values()];
 }
@@ -61,8 +92,8 @@ export function isApart(status: MemberStatus): boolean {
 
 /** True if a member lags on a full disk. It answers, but helps no quorum. */
 export function lagsOnFullDisk(status: Pick<MemberStatus, "troubles"> | undefined): boolean {
-  const kinds = status?.troubles.map(({ kind }) => kind?.$case) ?? [];
-  return kinds.includes("disk") && kinds.includes("degraded");
+  const said = status?.troubles.map(({ kind }) => kind?.$case) ?? [];
+  return said.includes("disk") && said.includes("degraded");
 }
 
 /** The last troubles have their words in the last errors. */
@@ -81,7 +112,7 @@ function problemOf(
   { kind, words, advice: ownAdvice }: ReportedTrouble,
   name: string,
   { own, isLed }: { readonly own: string; readonly isLed: boolean },
-): Problem & { readonly about: string } {
+): Wording & { readonly about: string } {
   switch (kind.$case) {
     case "apart":
       return {
@@ -210,7 +241,7 @@ function degradedAdvice({ isMitigated }: Degraded): string {
     : "Its clients feel that, because it has --degraded-mitigation=false. Repair its host, or stop the member";
 }
 
-function overloadProblem({ address, user, waitMs, isRefusing }: Overload, name: string): Problem {
+function overloadProblem({ address, user, waitMs, isRefusing }: Overload, name: string): Wording {
   const client = user === "" ? address : `the user ${user} at ${address}`;
   const cause = address === "" ? " (only root sees by whom)" : `, most of all by ${client}`;
   const refusals = isRefusing ? ", and some are refused" : "";
@@ -226,7 +257,7 @@ function failoverRisk(
   kind: "unreachable" | "login" | "clock" | "quota",
   { endpoints, state }: OtherPlace,
   name: string,
-): Problem {
+): Wording {
   const other = endpoints.join(",");
   switch (kind) {
     case "unreachable":

@@ -139,6 +139,8 @@ export interface SharedFlags {
 export interface MembershipProblem {
   text: string;
   advice: string;
+  /** Its code in "quorate why -w json". Members of 0.7 send none. */
+  code?: string | undefined;
 }
 
 export interface ReportedChange {
@@ -892,7 +894,7 @@ export const SharedFlags: MessageFns<SharedFlags> = {
 };
 
 function createBaseMembershipProblem(): MembershipProblem {
-  return { text: "", advice: "" };
+  return { text: "", advice: "", code: undefined };
 }
 
 export const MembershipProblem: MessageFns<MembershipProblem> = {
@@ -902,6 +904,9 @@ export const MembershipProblem: MessageFns<MembershipProblem> = {
     }
     if (message.advice !== "") {
       writer.uint32(18).string(message.advice);
+    }
+    if (message.code !== undefined) {
+      writer.uint32(26).string(message.code);
     }
     return writer;
   },
@@ -933,6 +938,14 @@ export const MembershipProblem: MessageFns<MembershipProblem> = {
             }
 
             message.advice = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.code = reader.string();
             continue;
           }
         }

@@ -60,7 +60,9 @@ function problems(...given: readonly Given[]): readonly string[] {
   const view = { members, alarms: [], revision: "1", newestIndex: 9_000 };
   return problemsOf(
     view,
-    members.filter((_, at) => given[at]!.isWaiting),
+    members
+      .filter((_, at) => given[at]!.isWaiting)
+      .map(({ name }) => ({ code: "member_waiting", members: [name], text: "", advice: "" })),
   ).map(({ text, advice }) => `${text}. ${advice}`);
 }
 

@@ -22,7 +22,7 @@ test("`why` at a member that was restored alone says that it is apart, and how t
     status: { hasLeader: false, errors: [], troubles, membership: { problems } },
   };
   expect(problemsOf({ members: [restored], alarms: [] } as never)).toMatchObject([
-    { kind: "apart" },
+    { code: "member_apart" },
     ...problems,
   ]);
 });

@@ -110,7 +110,7 @@ test("a waiting process tells the code of its reason to Prometheus and to our cl
   await expect.poll(metrics).toContain('quorate_start_waiting{reason="silent_peer"} 1');
   const options = { timeoutMs: 60_000, signal: new AbortController().signal };
   expect(await waitingProblems({ tls: undefined }, [url], options)).toMatchObject([
-    { code: "silent_peer", name: "m0", advice: expect.stringMatching(/^A silent member/) },
+    { code: "member_waiting", members: ["m0"], advice: expect.stringMatching(/^A silent member/) },
   ]);
 });
 

@@ -5,6 +5,7 @@ import { expect, test } from "vitest";
 import { apiPage } from "./api-page.js";
 import { commandsPage } from "./commands-page.js";
 import { errorsPage } from "./errors-page.js";
+import { findingsPage } from "./findings-page.js";
 import { flagsPage } from "./flags-page.js";
 import { limitsPage } from "./limits-page.js";
 import { rewriteCommand } from "./markdown.js";
@@ -21,6 +22,7 @@ test.each([
   ["docs/reference/api.md", apiPage],
   ["docs/reference/commands.md", commandsPage],
   ["docs/reference/errors.md", errorsPage],
+  ["docs/reference/findings.md", findingsPage],
   ["docs/reference/flags.md", flagsPage],
   ["docs/reference/limits.md", limitsPage],
   ["docs/reference/metrics.md", metricsPage],

@@ -1,6 +1,6 @@
 /** The problems reported by processes that are not members yet (--initial-cluster-state=auto). */
-import type { WaitingReason } from "../../base/etcd/waiting-status.js";
 import { readWaiting } from "../../client/connection/status-details.js";
+import type { Problem } from "../../diagnosis/cluster-view.js";
 import { RpcStatus } from "../../http2/rpc.js";
 import type { Session } from "../session.js";
 
@@ -9,7 +9,7 @@ export async function waitingProblems(
   { tls }: Pick<Session, "tls">,
   endpoints: readonly string[],
   options: { readonly timeoutMs: number; readonly signal: AbortSignal },
-): Promise<readonly WaitingReason[]> {
+): Promise<readonly Problem[]> {
   const { connect } = await import("../../client/index.js");
   const ask = async (endpoint: string): Promise<void> => {
     const client = connect({ endpoints: [endpoint], tls });
@@ -18,5 +18,11 @@ export async function waitingProblems(
   const outcomes = await Promise.allSettled(endpoints.map(ask));
   const errors = outcomes.flatMap((one) => (one.status === "rejected" ? (one.reason as Error) : []));
   const all = errors.flatMap(({ cause }) => (cause instanceof RpcStatus ? (readWaiting(cause) ?? []) : []));
-  return [...new Map(all.map((one) => [one.text, one])).values()];
+  const distinct = [...new Map(all.map((one) => [one.text, one])).values()];
+  return distinct.map(({ name, text, advice }) => ({
+    code: "member_waiting",
+    members: [name],
+    text,
+    advice,
+  }));
 }

@@ -179,10 +179,15 @@ export class SelfManagement implements SelfManagedPart {
     const waits = [...this.joins.waiting(), ...this.upkeep.waits, this.file.problem ?? []].flat();
     return [
       ...this.quorumProblems(),
-      ...waits.map((text) => ({ text, advice: "The cluster continues by itself when that has changed" })),
+      ...waits.map((text) => ({
+        code: "membership_waiting",
+        text,
+        advice: "The cluster continues by itself when that has changed",
+      })),
       ...this.sizeProblems(),
       ...this.listProblems(),
       ...this.blockers.map(({ cause, reason, advice = blockerAdvice[cause] }) => ({
+        code: "rebuild_blocked",
         text: `A member that loses its data might not be rebuilt: ${reason}`,
         advice,
       })),
@@ -196,14 +201,15 @@ export class SelfManagement implements SelfManagedPart {
     if (clientUrls === undefined || !this.lacksQuorum || !this.hasData || identity.isExcluded) return [];
     const { name } = this.options;
     const command = forceCommand(identity.origin.dataId, clientUrls);
+    const code = "quorum_lost";
     const text = `${name} has data up to revision ${core.state.mvcc.revision}, but reaches no quorum`;
     // The others probably run with the same mistake, and force would give up their writes.
     if (this.deps.reachability.hasOtherScheme)
-      return [{ text, advice: "Restart the members with the scheme of their stored peer URLs" }];
-    if (this.isRemovedInLog) return [{ text, advice: removedAdvice }];
+      return [{ code, text, advice: "Restart the members with the scheme of their stored peer URLs" }];
+    if (this.isRemovedInLog) return [{ code, text, advice: removedAdvice }];
     const who = core.state.auth.enabled ? " (add --user root; that login needs no quorum)" : "";
     const advice = `Start the other members that have data. Only if their data are lost for good, continue without the writes that ${name} lacks${who}: ${command}`;
-    return [{ text, advice }];
+    return [{ code, text, advice }];
   }
 
   private sizeProblems(): readonly MembershipProblem[] {
@@ -221,7 +227,7 @@ export class SelfManagement implements SelfManagedPart {
     const shown = missing.map((one) => (excluded.includes(one) ? `${one.name} (removed)` : one.name));
     const names = count < size && missing.length > 0 ? `, without ${shown.join(", ")}` : "";
     const text = `The cluster's size is ${size}, but its member count is ${count}${names}`;
-    return [{ text, advice: `${remedy}, or change the size: quorate member scale N` }];
+    return [{ code: "size_mismatch", text, advice: `${remedy}, or change the size: quorate member scale N` }];
   }
 
   /** A live migration, a member with other flags or two commands at once can pass by `checkChange`. */
@@ -232,7 +238,7 @@ export class SelfManagement implements SelfManagedPart {
     if (counted.length < view.record.size || unlisted.length < quorumOf(counted.length)) return [];
     const text =
       "A quorum of the members is not in --initial-cluster, so empty initial members could bootstrap a second cluster";
-    return [{ text, advice: `Restart ${relistAdvice}` }];
+    return [{ code: "initial_cluster_outdated", text, advice: `Restart ${relistAdvice}` }];
   }
 
   private observe(): void {

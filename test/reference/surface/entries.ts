@@ -13,6 +13,7 @@ import { rootCommand } from "../../../src/cli/commands/index.js";
 import { ExitCode } from "../../../src/cli/failure.js";
 import { globalFlags } from "../../../src/cli/global-flags.js";
 import { reasons } from "../../../src/core/start/reasons.js";
+import { problemCodes } from "../../../src/diagnosis/problem-codes.js";
 import { gateway, grpcProxy } from "../../../src/extensions/proxy/flags.js";
 import type { Member } from "../../../src/member/contract.js";
 import { extensions } from "../../../src/server/extensions.js";
@@ -142,6 +143,7 @@ function* codes(): Generator<string> {
   for (const [status, text] of Object.values(failures)) yield `error ${status}: ${text}`;
   for (const [kind, rows] of Object.entries(reasons))
     for (const code of Object.keys(rows)) yield `reason ${kind} ${code}`;
+  for (const code of Object.keys(problemCodes)) yield `finding ${code}`;
   for (const [name, code] of Object.entries(ExitCode)) yield `exit command ${code}: ${name}`;
   for (const [name, code] of Object.entries(ExitStatus)) yield `exit member ${code}: ${name}`;
 }

@@ -11,7 +11,7 @@ const restartPattern =
   /restart ((?:m\d+,? (?:and )?)+)(?:once )?with (--[\w=,:/.-]*\w(?: --[\w=,:/.-]*\w)*)/gi;
 
 /** What `why` advises. A member that it blames may also be repaired, whatever the advice is. */
-export function stepsFor({ text, advice }: Problem): Step[] {
+export function stepsFor({ text, advice }: Pick<Problem, "text" | "advice">): Step[] {
   // Every standby says this, and the operator knows that its primary runs.
   const steps = stepsIn(`${text}. ${advice.replace(/If that cluster is gone.*/, "")}`);
   const blamed = /^m\d+\b/.exec(text)?.[0];

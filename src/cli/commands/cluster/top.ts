@@ -9,6 +9,7 @@ import { checklistAdvice } from "../../../diagnosis/checklist-advice.js";
 import type { Problem } from "../../../diagnosis/cluster-view.js";
 import { ClusterReader, type TopView } from "../../../diagnosis/load-cluster.js";
 import { automaticChanges } from "../../../diagnosis/membership.js";
+import { severityOf } from "../../../diagnosis/problem-codes.js";
 import { problemsOf } from "../../../diagnosis/problems.js";
 import { readCertificates } from "../../../tls/pem.js";
 import type { CommandContext, CommandSpec } from "../../command.js";
@@ -153,8 +154,14 @@ function withExpiry(error: unknown, { tls }: Session): unknown {
   return new CliFailure(exitCode, [said, ...reasons, renewalAdvice].join(". "));
 }
 
-function escaped({ text, advice }: Problem): Problem {
-  return { text: escapeControls(text), advice: escapeControls(advice) };
+function escaped({ code, members, text, advice }: Problem) {
+  return {
+    code,
+    severity: severityOf(code),
+    members,
+    text: escapeControls(text),
+    advice: escapeControls(advice),
+  };
 }
 
 function changesText(changes: readonly string[]): string {
