@@ -1,10 +1,18 @@
 /** Keeps a command that writes much from filling the store. At its quota, a cluster refuses the writes of all clients. */
 import { bytesText } from "../base/text/quantities.js";
-import type { QuorateClient } from "../client/index.js";
-import { cliError } from "./failure.js";
+import { GrpcCode, isClientError, type QuorateClient } from "../client/index.js";
+import { CliFailure, ExitCode } from "./failure.js";
 
 /** This part of the quota is left for other clients. */
 const reserveShare = 0.02;
+
+class SpaceFailure extends CliFailure {}
+
+/** True if the guard or a member has refused a write because of the quota. */
+export function isStoreFull(error: unknown): boolean {
+  if (error instanceof SpaceFailure) return true;
+  return isClientError(error, GrpcCode.ResourceExhausted, "etcdserver: mvcc: database space exceeded");
+}
 
 export class QuotaGuard {
   /** The bytes that may be written before the next check. */
@@ -30,7 +38,8 @@ export class QuotaGuard {
     this.creditBytes = roomBytes / 2;
     if (bytes <= roomBytes) return;
     const [needed, room] = [bytes, Math.max(0, roomBytes)].map((size) => bytesText(size));
-    throw cliError(
+    throw new SpaceFailure(
+      ExitCode.Error,
       `the store lacks space: this needs ${needed}, and ${room} are left below the quota. ` +
         "Compact the history, raise --quota-backend-bytes, or work on longer prefixes and compact in between",
     );

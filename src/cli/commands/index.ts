@@ -24,8 +24,20 @@ function inEachProgram(entryOf: (program: ProgramName) => CommandEntry): readonl
 const groups: Readonly<Record<string, readonly CommandEntry[]>> = {
   "Key-value commands": [
     {
+      name: "history",
+      summary: "Lists the changes of keys, the newest first, or shows one revision",
+      programs: ["quorate"],
+      load: async () => (await import("./keys/history.js")).historyCommand,
+    },
+    {
+      name: "undo",
+      summary: "Reverts a revision, such as a wrong delete",
+      programs: ["quorate"],
+      load: async () => (await import("./keys/undo.js")).undoCommand,
+    },
+    {
       name: "undelete",
-      summary: "Restores a deleted key that has not been compacted yet",
+      summary: "Restores a deleted key",
       programs: ["quorate"],
       load: async () => (await import("./keys/undelete.js")).undeleteCommand,
     },

@@ -1,7 +1,7 @@
-/** Helpers for the calls of export and import, which outlast an election and keep their messages small. */
+/** Helpers for the calls of export, import and undo, which outlast an election and keep their messages small. */
 import { backoffMs } from "../../base/backoff.js";
 import { pause } from "../../base/timers.js";
-import { toKeyRange } from "../../client/bytes.js";
+import type { KeyRange } from "../../client/bytes.js";
 import { isOverload } from "../../client/errors.js";
 import { GrpcCode, isClientError, QuorateClientError } from "../../client/index.js";
 import { pagesOf } from "../../client/services/pages.js";
@@ -47,13 +47,18 @@ export function isCompacted(error: unknown): boolean {
   return isClientError(error, GrpcCode.OutOfRange) && error.message.endsWith("has been compacted");
 }
 
-/** Reads a prefix in pages. `get` chooses the revision. Errors: those of `get`. */
+/** The code says nothing: etcd has another one for a watch and for the status. */
+export function isDenied(error: unknown): boolean {
+  return error instanceof QuorateClientError && error.message.endsWith("permission denied");
+}
+
+/** Reads a range in pages. `get` chooses the revision. Errors: those of `get`. */
 export function boundedPages(
-  prefix: Uint8Array,
+  range: KeyRange,
   get: (key: Uint8Array, range: { rangeEnd: Uint8Array; limit: number }) => Promise<RangeResponse>,
 ): AsyncGenerator<RangeResponse, void, undefined> {
   const paging = { firstPageKeys: firstKeys, pageBytes: answerBytes, pageKeysMax };
-  return pagesOf(toKeyRange(prefix, { prefix: true }), paging, async (key, { rangeEnd, limit: wanted }) => {
+  return pagesOf(range, paging, async (key, { rangeEnd, limit: wanted }) => {
     for (let limit = wanted; ; limit = fewerKeys(limit)) {
       try {
         return await get(key, { rangeEnd, limit });

@@ -1,4 +1,5 @@
 /** The keys of a prefix at one revision of a cluster, for an export. */
+import { prefixSpan } from "../../base/collections/key-interval.js";
 import type { ExchangedPair } from "../../base/exchange/format.js";
 import type { QuorateClient } from "../../client/index.js";
 import type { RangeResponse } from "../../gen/etcdserver.js";
@@ -44,7 +45,7 @@ export async function clusterKeys(
     revision: Number(revision),
     count: Number(first.count),
     async *pages() {
-      for await (const { kvs } of boundedPages(prefix, get)) {
+      for await (const { kvs } of boundedPages(prefixSpan(prefix), get)) {
         remaining -= BigInt(kvs.length);
         yield kvs;
       }

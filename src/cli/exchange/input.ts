@@ -10,8 +10,6 @@ import { gunzipIfCompressed } from "./gzip.js";
 import { SortedPairs } from "./sorted-pairs.js";
 import type { Spool } from "./spool.js";
 
-/** 2 GB in random order are 128 runs. */
-const runBytes = 16 * 1024 * 1024;
 const readBytes = 1024 * 1024;
 
 /** Prefixes are latin1. */
@@ -63,7 +61,7 @@ export async function readInput(
   { spool, onRead }: { readonly spool: Spool; readonly onRead: (bytes: number) => void },
 ): Promise<Input> {
   const reader = new ExchangeReader(reading);
-  const pairs = new SortedPairs(spool, runBytes);
+  const pairs = new SortedPairs(spool);
   let outside = 0;
   const add = async (read: readonly ReadPair[]): Promise<void> => {
     for (const { key: bytes, value, lease, line } of read) {

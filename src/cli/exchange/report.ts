@@ -1,4 +1,4 @@
-/** What an import prints: the list of a dry run and the totals on standard output, progress and warnings on standard error. */
+/** What an import or an undo prints: lists of keys and the totals on standard output, progress and warnings on standard error. */
 import { latin1ToBytes } from "../../base/bytes.js";
 import type { ChangeKind, Verdict } from "../../base/exchange/verdict.js";
 import { printableName } from "../../base/go/format.js";
@@ -15,12 +15,13 @@ const listedAs: Readonly<Record<Verdict, string | undefined>> = {
   hasLease: "leased",
 };
 
-export class ImportReport {
+export class Report {
   private bar: { readonly step: string; readonly progress: Progress } | undefined;
   private lines = "";
 
   constructor(
-    private readonly host: CliHost,
+    protected readonly host: CliHost,
+    readonly command: string,
     readonly isDryRun: boolean,
   ) {}
 
@@ -35,10 +36,9 @@ export class ImportReport {
     this.bar?.progress.end();
   }
 
-  /** Collects a line of a dry run for `flush`. */
-  list(verdict: Verdict, key: string): void {
-    const word = listedAs[verdict];
-    if (this.isDryRun && word !== undefined) this.lines += `${word} ${printableName(latin1ToBytes(key))}\n`;
+  /** Collects a line for `flush`. */
+  listKey(word: string, key: string): void {
+    this.lines += `${word} ${printableName(latin1ToBytes(key))}\n`;
   }
 
   /** Waits for a slow reader, such as a pager. */
@@ -53,6 +53,14 @@ export class ImportReport {
   warn(text: string): void {
     this.endProgress();
     this.host.error(`${text}\n`);
+  }
+}
+
+export class ImportReport extends Report {
+  /** Collects a line of a dry run. */
+  list(verdict: Verdict, key: string): void {
+    const word = listedAs[verdict];
+    if (this.isDryRun && word !== undefined) this.listKey(word, key);
   }
 
   summarize(plan: Plan, done: Readonly<Record<ChangeKind, number>>, outside: number): void {

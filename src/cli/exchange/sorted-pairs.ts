@@ -1,9 +1,6 @@
-/**
- * The pairs of an import in key order, by an external merge sort. Pairs are sorted in memory until that is full, and then spooled as a run.
- * If they continue the last run, they are appended to it. So an export, which is sorted, is one run and needs no merge.
- */
+/** The pairs of an import in key order. */
 import { checkRepetition } from "../../base/exchange/reader.js";
-import { heldBytes, type Spool, SpooledList } from "./spool.js";
+import { SortedList } from "./sorted-list.js";
 
 export interface InputPair {
   /** The key in the cluster, as latin1. */
@@ -13,42 +10,11 @@ export interface InputPair {
   readonly line: number;
 }
 
-export class SortedPairs {
-  count = 0;
-  private readonly runs: SpooledList<InputPair>[] = [];
-  private lastKey = "";
-  private unsorted: InputPair[] = [];
-  private unsortedBytes = 0;
-
-  constructor(
-    private readonly spool: Spool,
-    private readonly runBytes: number,
-  ) {}
-
-  async add(pair: InputPair): Promise<void> {
-    this.count++;
-    this.unsorted.push(pair);
-    this.unsortedBytes += heldBytes(pair);
-    if (this.unsortedBytes >= this.runBytes) await this.flush();
-  }
-
-  /** Call it after the last pair. */
-  async flush(): Promise<void> {
-    const pairs = this.unsorted.sort((a, b) => (a.key < b.key ? -1 : Number(a.key > b.key)));
-    this.unsorted = [];
-    this.unsortedBytes = 0;
-    if (pairs.length === 0) return;
-    if (this.runs.length === 0 || pairs[0]!.key < this.lastKey) this.runs.push(new SpooledList(this.spool));
-    const run = this.runs.at(-1)!;
-    for (const pair of pairs) await run.add(pair);
-    this.lastKey = pairs.at(-1)!.key;
-  }
-
+export class SortedPairs extends SortedList<InputPair> {
   /** Yields each key once. Errors: FormatError if a key has two values. */
-  async *[Symbol.asyncIterator](): AsyncGenerator<InputPair, void, undefined> {
-    if (this.runs.length === 0) return;
+  override async *[Symbol.asyncIterator](): AsyncGenerator<InputPair, void, undefined> {
     let last: InputPair | undefined;
-    for await (const pair of merged(this.runs)) {
+    for await (const pair of super[Symbol.asyncIterator]()) {
       if (pair.key === last?.key) checkRepetition(last, pair);
       else yield pair;
       last = pair;
@@ -65,23 +31,4 @@ export class SortedPairs {
       return !next.done && next.value.key === key ? next.value : undefined;
     };
   }
-}
-
-function merged(runs: readonly AsyncIterable<InputPair>[]): AsyncIterable<InputPair> {
-  const half = runs.length >> 1;
-  return half === 0 ? runs[0]! : mergedTwo(merged(runs.slice(0, half)), merged(runs.slice(half)));
-}
-
-/** Merges two sorted streams. If keys are equal, the pair from `earlier` comes first. */
-async function* mergedTwo(
-  earlier: AsyncIterable<InputPair>,
-  later: AsyncIterable<InputPair>,
-): AsyncGenerator<InputPair, void, undefined> {
-  const others = later[Symbol.asyncIterator]();
-  let other = await others.next();
-  for await (const pair of earlier) {
-    for (; !other.done && other.value.key < pair.key; other = await others.next()) yield other.value;
-    yield pair;
-  }
-  for (; !other.done; other = await others.next()) yield other.value;
 }

@@ -4,11 +4,13 @@
  */
 import { createCipheriv, randomBytes } from "node:crypto";
 import { type FileHandle, open, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { deserialize, serialize } from "node:v8";
 import { fileErrorText } from "../../base/file-error.js";
 import { writeParts } from "../../storage/write-parts.js";
 import { type CliFailure, cliError } from "../failure.js";
+import type { CliHost } from "../host.js";
 
 /** A usual import needs no file, and so works on a read-only file system. */
 const memoryBytesMax = 8 * 1024 * 1024;
@@ -24,7 +26,11 @@ export class Spool {
   private memoryBytes = 0;
   private fileBytes = 0;
 
-  constructor(private readonly directory: string) {}
+  private readonly directory: string;
+
+  constructor(environment: CliHost["environment"]) {
+    this.directory = environment.TMPDIR || tmpdir();
+  }
 
   /** Errors: CliFailure. */
   async add(bytes: Uint8Array): Promise<Block> {
@@ -59,7 +65,7 @@ export class Spool {
     return this.crypt(bytes, offsetBytes);
   }
 
-  async close(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     await this.file?.close();
   }
 
@@ -76,7 +82,7 @@ export class Spool {
   }
 }
 
-interface SpooledPair {
+export interface SpooledPair {
   readonly key: string;
   readonly value?: Uint8Array | undefined;
 }

@@ -1,5 +1,6 @@
-/** The cluster of an import: reads its keys as they were when the command started, and learns how much fits into a request. */
+/** The cluster of an import or an undo: reads its keys as they were when the command started, and learns how much fits into a request. */
 import { bytesToLatin1, equalBytes, latin1ToBytes } from "../../base/bytes.js";
+import { prefixSpan } from "../../base/collections/key-interval.js";
 import type { KeyState } from "../../base/exchange/verdict.js";
 import { GrpcCode, get, isClientError, type KeyValue, type QuorateClient } from "../../client/index.js";
 import { isTooLarge, isTooManyOperations } from "../failure.js";
@@ -103,7 +104,7 @@ export class Target {
 
   /** The keys of a prefix, in order. Errors: QuorateClientError. */
   async *keysAtStart(prefix: string): AsyncGenerator<{ keys: readonly string[]; remaining: number }> {
-    const pages = boundedPages(latin1ToBytes(prefix), (key, range) =>
+    const pages = boundedPages(prefixSpan(latin1ToBytes(prefix)), (key, range) =>
       this.atStart((revision) =>
         callWithRetries(() => this.client.kv.get(key, { ...range, revision, keysOnly: true })),
       ),

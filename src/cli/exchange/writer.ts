@@ -1,7 +1,7 @@
 /**
- * Writes the changes of an import. Each has the condition that its key is as it was at the start. So nobody's write is overwritten, and a
+ * Writes the changes of an import or an undo. Each has the condition that its key is as it was at the start. So nobody's write is overwritten, and a
  * transaction whose answer was lost can be sent again. A key that somebody has changed is left out: the result is then the same as if
- * that write had come after the import.
+ * that write had come after the command.
  */
 import { latin1ToBytes } from "../../base/bytes.js";
 import type { ChangeKind } from "../../base/exchange/verdict.js";
@@ -9,30 +9,43 @@ import { printableName } from "../../base/go/format.js";
 import { compare, del, GrpcCode, isClientError, put, type TxnBuilder } from "../../client/index.js";
 import { CliFailure, ExitCode } from "../failure.js";
 import { QuotaGuard } from "../quota-guard.js";
-import { callWithRetries, mapConcurrently } from "./calls.js";
-import type { Change, Plan } from "./plan.js";
+import { callWithRetries, isDenied, mapConcurrently } from "./calls.js";
+import type { Change } from "./plan.js";
 import { sumOfRequestBytes, type Target } from "./target.js";
 
 /** Members may have raised limits, so up to this size a single transaction is tried. etcd recommends no larger request. */
 const singleBytesMax = 10 * 1024 * 1024;
 const singleChangesMax = 10_000;
 
+export interface WritePlan {
+  readonly size: number;
+  readonly counts: Readonly<Record<ChangeKind, number>>;
+  /** The request size of all changes together. */
+  readonly requestBytes: number;
+  readonly largest: Change | undefined;
+  changes(): AsyncIterable<Change>;
+}
+
 interface WriterOptions {
   /** No further transaction is begun once it is aborted. */
-  readonly signal: AbortSignal | undefined;
-  readonly onConflict: (change: Change) => void;
-  readonly onProgress: (done: number) => void;
+  readonly signal?: AbortSignal | undefined;
+  readonly onConflict?: (change: Change) => void;
+  readonly onProgress?: (done: number) => void;
 }
 
 export class Writer {
   readonly written: Record<ChangeKind, number> = { create: 0, change: 0, delete: 0 };
   conflicts = 0;
+  /** The revisions of its transactions, in the order of their answers. */
+  readonly revisions: bigint[] = [];
+  /** Changes that count as written, but are in none of `revisions`. */
+  foundWritten = 0;
   /** Undefined if the user may not see how full the store is. */
   private quota: QuotaGuard | undefined;
 
   constructor(
     private readonly options: WriterOptions,
-    private readonly plan: Plan,
+    readonly plan: WritePlan,
     private readonly target: Target,
   ) {}
 
@@ -64,7 +77,7 @@ export class Writer {
     try {
       await callWithRetries(() => quota.check(this.plan.requestBytes));
     } catch (error) {
-      if (error instanceof Error && error.message.endsWith("permission denied")) return false;
+      if (isDenied(error)) return false;
       throw error;
     }
     this.quota = quota;
@@ -74,7 +87,7 @@ export class Writer {
   /** Errors: CliFailure, QuorateClientError. */
   async writeInBatches(): Promise<void> {
     for await (const _ of mapConcurrently(this.admitted(), (batch) => this.writeBatch(batch)))
-      this.options.onProgress(this.writtenCount + this.conflicts);
+      this.options.onProgress?.(this.writtenCount + this.conflicts);
   }
 
   private async *admitted(): AsyncGenerator<readonly Change[], void, undefined> {
@@ -113,7 +126,9 @@ export class Writer {
     for (let rest = changes; rest.length > 0;) {
       const txn = this.txnOf(rest, { isProbe: false });
       try {
-        if ((await callWithRetries(() => txn.commit(), this.options.signal)).succeeded) {
+        const { succeeded, header } = await callWithRetries(() => txn.commit(), this.options.signal);
+        if (succeeded) {
+          this.revisions.push(header!.revision);
           for (const { kind } of rest) this.written[kind]++;
           return;
         }
@@ -144,8 +159,10 @@ export class Writer {
     for (const [at, change] of changes.entries()) {
       const { isAsWanted, revision } = states[at]!;
       // By an attempt whose answer was lost, or by somebody who wants the same.
-      if (isAsWanted) this.written[change.kind]++;
-      else if (revision === change.revision) rest.push(change);
+      if (isAsWanted) {
+        this.written[change.kind]++;
+        this.foundWritten++;
+      } else if (revision === change.revision) rest.push(change);
       else this.noteConflict(change);
     }
     return rest;
@@ -162,7 +179,7 @@ export class Writer {
 
   private noteConflict(change: Change): void {
     this.conflicts++;
-    this.options.onConflict(change);
+    this.options.onConflict?.(change);
   }
 }
 

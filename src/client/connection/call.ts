@@ -155,7 +155,7 @@ export function openDuplex<Request, Response>(
   target: CallTarget,
   openStreams: Set<() => void>,
   handlers: DuplexHandlers<Response>,
-): Pick<DuplexStream<Request>, "send" | "cancel"> {
+): Pick<DuplexStream<Request>, "send" | "pause" | "resume" | "cancel"> {
   let isOver = false;
   const finish = (error: QuorateClientError | undefined): void => {
     if (isOver) return;
@@ -182,6 +182,8 @@ export function openDuplex<Request, Response>(
   openStreams.add(onClose);
   return {
     send: (request) => void (isOver || stream.write(method.encode(request))),
+    pause: () => stream.pause(),
+    resume: () => stream.resume(),
     cancel: () => finish(undefined),
   };
 }

@@ -64,6 +64,9 @@ export interface DuplexHandlers<Response> {
 
 export interface DuplexStream<Request> {
   send(request: Request): void;
+  /** Until `resume`, the server can send only what fits into the window of the stream. */
+  pause?(): void;
+  resume?(): void;
   /** Ends the stream immediately. */
   cancel(): void;
   /** Makes later calls use another endpoint than this stream. */

@@ -29,7 +29,7 @@ const requestsMax = 5;
 const checkMsPerKey = 1;
 
 /** True if this version keeps progress notifications in order. In etcd before 3.4.25 and 3.5.8, a requested one can overtake events. */
-function keepsOrder(version: string): boolean {
+export function keepsOrder(version: string): boolean {
   const [major = 0, minor = 0, patch = 0] = version.split(".").map((part) => Number.parseInt(part, 10));
   const patchMin = { 4: 25, 5: 8 }[minor] ?? 0;
   return major > 3 || (minor >= 4 && patch >= patchMin);

@@ -4,13 +4,11 @@ import {
   type ResponseHeader,
   WatchCreateRequest,
   WatchCreateRequest_FilterType,
-  WatchDefinition,
   type WatchRequest,
   type WatchResponse,
 } from "../../gen/etcdserver.js";
 import { type BytesLike, type IntegerLike, type RangeOptions, toKeyRange } from "../bytes.js";
 import type { Connection } from "../connection/connection.js";
-import { clientMethod } from "../connection/method.js";
 import { ReconnectingStream } from "../connection/reconnecting-stream.js";
 import {
   authProblemOf,
@@ -26,11 +24,10 @@ import type { ConnectionListener } from "../options.js";
 import type { Kv } from "../services/kv.js";
 import type { Timelines } from "../services/timelines.js";
 import { checkOptions } from "../unknown-options.js";
+import { replay, watchMethod } from "./replay.js";
 import { type HistorySource, type LostHistory, SeenHistory } from "./seen-history.js";
 import { WatchCreation } from "./watch-creation.js";
 import { Watcher, type WatcherOwner } from "./watcher.js";
-
-const watchMethod = clientMethod(WatchDefinition, "watch", "read");
 
 export interface WatchOptions extends RangeOptions, ConnectionListener {
   /**
@@ -90,7 +87,11 @@ export class Watches implements WatcherOwner {
 
   readonly callMs: number;
 
-  constructor(connection: Connection, kv: Kv, timelines: Timelines) {
+  constructor(
+    private readonly connection: Connection,
+    kv: Kv,
+    timelines: Timelines,
+  ) {
     this.source = { get: kv.get.bind(kv), ...timelineSource(timelines) };
     this.seen = new SeenHistory(this.source);
     this.callMs = connection.callMs;
@@ -121,6 +122,11 @@ export class Watches implements WatcherOwner {
    */
   watchOneServer(key: BytesLike, options: WatchOptions): Watcher {
     return this.begin(key, options, true);
+  }
+
+  /** The raw responses of a watch of the history, for `quorate history`. Programs use `watch`. */
+  replay(key: Uint8Array, rangeEnd: Uint8Array, startRevision: bigint): AsyncIterable<WatchResponse> {
+    return replay(this.connection, { key, rangeEnd }, startRevision);
   }
 
   private begin(key: BytesLike, options: WatchOptions, isForOneServer: boolean): Watcher {

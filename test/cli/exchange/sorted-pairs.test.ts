@@ -29,7 +29,7 @@ function openFiles(): readonly string[] {
 test("pairs that do not fit into memory come back in order, each key once, from a file that nobody can read", async () => {
   const random = seededRandom(1);
   const keys = Array.from({ length: 1_500 }, () => String.fromCharCode(random.below(256), random.below(8)));
-  const spool = new Spool(directory);
+  const spool = new Spool({ TMPDIR: directory });
   const read = await Array.fromAsync(await sorted(keys, spool), ({ key, value }) =>
     secretOf(key).equals(value) ? key : "wrong value",
   );
@@ -37,18 +37,18 @@ test("pairs that do not fit into memory come back in order, each key once, from 
   expect(readdirSync(directory)).toEqual([]);
   if (process.platform === "linux")
     expect(openFiles().map((path) => readFileSync(path).includes("secret of"))).toEqual([false]);
-  await spool.close();
+  await spool[Symbol.asyncDispose]();
 });
 
 test("two values for a key are found in different runs, and both lines are named", async () => {
-  const pairs = new SortedPairs(new Spool(directory), 1);
+  const pairs = new SortedPairs(new Spool({ TMPDIR: directory }), 1);
   for (const [at, key] of ["b", "c", "a", "b"].entries())
     await pairs.add({ key, value: Buffer.of(at), lease: 0n, line: at + 1 });
   await expect(pairs.finder()("z")).rejects.toThrow("Line 4: line 1 has the same key");
 });
 
 test("only a large input needs a temporary directory", async () => {
-  const spool = new Spool(join(directory, "missing"));
+  const spool = new Spool({ TMPDIR: join(directory, "missing") });
   const keys = Array.from({ length: 1_200 }, (_, at) => String(at));
   await sorted(keys.slice(0, 100), spool);
   await expect(sorted(keys, spool)).rejects.toThrow("no such file or directory. Set TMPDIR");

@@ -2,12 +2,15 @@
 
 import { type FlagSpec, switchFlag } from "../../../base/flags/flag-spec.js";
 import type { FlagValues } from "../../../base/flags/flag-values.js";
-import { quoteBytes } from "../../../base/go/format.js";
+import { printableName, quoteBytes } from "../../../base/go/format.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
 import { pause } from "../../../base/timers.js";
+import { type KeyRange, toKeyRange } from "../../../client/bytes.js";
 import type { DeleteOptions } from "../../../client/index.js";
-import type { CommandSpec } from "../../command.js";
+import type { CommandContext, CommandSpec } from "../../command.js";
+import { boundedPages } from "../../exchange/calls.js";
 import { badArguments } from "../../failure.js";
+import { printedCommand } from "../../history/printed-command.js";
 
 export const delFlags: readonly FlagSpec[] = [
   switchFlag("prefix", "delete all keys that start with <key>"),
@@ -71,14 +74,34 @@ export async function warnOfRange(
 
 export const delCommand: CommandSpec = {
   use: "del [options] <key> [range_end]",
-  flags: delFlags,
+  flags: [...delFlags, switchFlag("dry-run", "list the keys that would be deleted, and delete nothing")],
   async run(context) {
     const wanted = readDelArguments(context.flags, context.positional);
+    const range = toKeyRange(wanted.key, wanted.options);
+    if (context.flags.bool("dry-run")) return listKeys(context, range);
     await warnOfRange(wanted, context.host);
     const session = await context.session();
     const response = await session
       .client()
       .kv.delete(wanted.key, { ...wanted.options, ...session.startClock()() });
     session.printer.print({ kind: "del", response });
+    const { host } = context;
+    const isRange = range.rangeEnd.length > 0;
+    if (host.program !== "quorate" || !host.errorIsTerminal || !isRange || response.deleted === 0n) return;
+    host.error(`To undo this: ${printedCommand(context, `undo ${response.header!.revision}`)}\n`);
   },
 };
+
+/** Only the format simple lists the keys. The others have their number. */
+async function listKeys({ host, session: open }: CommandContext, { key, rangeEnd }: KeyRange): Promise<void> {
+  const session = await open();
+  const { kv } = session.client();
+  const { count, header } = await kv.get(key, { rangeEnd, countOnly: true });
+  if (session.printer.format !== "simple")
+    return session.printer.print({ kind: "del", response: { header, deleted: count, prevKvs: [] } });
+  const get = (from: Uint8Array, page: object) =>
+    kv.get(from, { ...page, keysOnly: true, revision: header!.revision });
+  for await (const { kvs } of boundedPages({ key, rangeEnd }, get))
+    await host.outAndWait(kvs.map((kv) => `delete ${printableName(kv.key)}\n`).join(""));
+  host.out(`Dry run, nothing was deleted: ${count} ${count === 1n ? "key" : "keys"}\n`);
+}

@@ -1,5 +1,4 @@
 /** `import`: reads the whole input, compares it with the cluster, and only then writes what differs. */
-import { tmpdir } from "node:os";
 import { bytesToLatin1, latin1ToBytes } from "../../../base/bytes.js";
 import { FormatError, readings } from "../../../base/exchange/format.js";
 import { readingTexts } from "../../../base/exchange/readings.js";
@@ -8,16 +7,16 @@ import type { FlagValues } from "../../../base/flags/flag-values.js";
 import { printableName } from "../../../base/go/format.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
 import { escapeControls } from "../../../base/text/printed-text.js";
-import { QuorateClientError } from "../../../client/index.js";
 import type { CommandContext, CommandSpec } from "../../command.js";
 import { messageBytes } from "../../exchange/calls.js";
+import { carryOut } from "../../exchange/carry-out.js";
 import { checkComplete, openFile, readInput, type Selection, type Source } from "../../exchange/input.js";
 import { Plan } from "../../exchange/plan.js";
 import { ImportReport } from "../../exchange/report.js";
 import { Spool } from "../../exchange/spool.js";
 import { Target } from "../../exchange/target.js";
 import { Writer } from "../../exchange/writer.js";
-import { badArguments, CliFailure, ExitCode, failureText } from "../../failure.js";
+import { badArguments, CliFailure, ExitCode } from "../../failure.js";
 
 export const importCommand: CommandSpec = {
   use: "import [options] [file]",
@@ -63,8 +62,8 @@ then keep the lease that they have, or get the one that they had. If that has en
       path === "-"
         ? { parts: host.stdin, sizeBytes: undefined, close: async () => {} }
         : await openFile(path);
-    const spool = new Spool(host.environment.TMPDIR || tmpdir());
-    const report = new ImportReport(host, flags.bool("dry-run"));
+    await using spool = new Spool(host.environment);
+    const report = new ImportReport(host, "import", flags.bool("dry-run"));
     try {
       await importKeys(context, selection, { source, spool, report });
     } catch (error) {
@@ -72,7 +71,6 @@ then keep the lease that they have, or get the one that they had. If that has en
       throw new CliFailure(ExitCode.InvalidInput, escapeControls(refusalText(error)));
     } finally {
       report.endProgress();
-      await spool.close();
       await source.close();
     }
   },
@@ -142,45 +140,9 @@ async function importKeys(
     plan,
     target,
   );
-  if (plan.size > 0) await (isDryRun ? rehearse : write)(writer, plan, report);
+  await carryOut(writer, report);
   report.summarize(plan, isDryRun ? plan.counts : writer.written, input.outside);
   if (writer.conflicts === 0) return;
   const text = `keys that somebody changed during the import were left as they are: ${writer.conflicts}. Import again to overwrite them`;
   throw new CliFailure(ExitCode.Conflict, text);
-}
-
-/** True if the changes need several transactions. Otherwise they are written, except in a dry run. */
-async function needsBatches(writer: Writer, plan: Plan, report: ImportReport): Promise<boolean> {
-  const knowsSpace = await writer.checkSpace();
-  if (await writer.writeAtOnce({ isDryRun: report.isDryRun })) return false;
-  await writer.checkLargest();
-  if (!knowsSpace)
-    report.warn("Warning: this user may not see how full the store is, so its free space is not checked.");
-  report.warn(
-    `The ${plan.size} changes do not fit into one transaction, so clients can see a part of them. If the import is interrupted, run it again.`,
-  );
-  return true;
-}
-
-async function rehearse(writer: Writer, plan: Plan, report: ImportReport): Promise<void> {
-  try {
-    await needsBatches(writer, plan, report);
-  } catch (error) {
-    // A user who may only read can still compare.
-    if (!(error instanceof QuorateClientError)) throw error;
-    report.warn(`Warning: the cluster would not accept these changes now: ${failureText(error)}`);
-  }
-}
-
-async function write(writer: Writer, plan: Plan, report: ImportReport): Promise<void> {
-  try {
-    if (await needsBatches(writer, plan, report)) await writer.writeInBatches();
-  } catch (error) {
-    const isUnknown = error instanceof QuorateClientError && error.mayHaveBeenApplied;
-    if (isUnknown || writer.writtenCount > 0) {
-      const count = `${isUnknown ? "At least " : ""}${writer.writtenCount} of ${plan.size}`;
-      report.warn(`${count} changes were written. Run the import again for the rest.`);
-    }
-    throw error;
-  }
 }

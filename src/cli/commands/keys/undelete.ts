@@ -1,47 +1,47 @@
-/** `undelete`: brings a deleted key back. */
+/** `undelete`: undoes the last change of a key that does not exist. */
 
-import { equalBytes } from "../../../base/bytes.js";
+import { bytesToLatin1 } from "../../../base/bytes.js";
+import { oneKey } from "../../../base/collections/key-interval.js";
 import { printableName } from "../../../base/go/format.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
-import { compare, GrpcCode, isClientError, put } from "../../../client/index.js";
 import type { CommandSpec } from "../../command.js";
+import { messageBytes } from "../../exchange/calls.js";
+import { Spool } from "../../exchange/spool.js";
+import { Target } from "../../exchange/target.js";
+import { Writer } from "../../exchange/writer.js";
 import { type CliFailure, cliError, onlyArgument } from "../../failure.js";
+import { openHistory } from "../../history/open-history.js";
+import { RevisionList } from "../../history/revision-list.js";
+import { newestSummaries } from "../../history/summaries.js";
+import { UndoPlan } from "../../history/undo-plan.js";
 
 export const undeleteCommand: CommandSpec = {
   use: "undelete <key>",
-  description: `Writes a deleted key again, with the value that it had last. That works until a compaction removes its history. It refuses a key
-that had a lease, such as a lock, because that key would never expire.`,
-  async run({ positional, host, session: open }) {
-    const key = argumentBytes(onlyArgument(positional, "undelete command needs one key"));
-    const session = await open();
-    const client = session.client();
-    const clock = session.startClock();
+  description: `Writes a deleted key again, with the value that it had last. It is quorate undo for that key and the revision that deleted it.
+It refuses a key that had a lease, such as a lock, because that key would never expire.`,
+  messageBytes,
+  async run(context) {
+    const key = argumentBytes(onlyArgument(context.positional, "undelete command needs one key"));
+    const client = (await context.session()).client();
     const refuse = (reason: string): CliFailure => cliError(`${printableName(key)} ${reason}`);
-    // The member that answers has every change now, which the list does not wait for.
-    const { count } = await client.kv.get(key, { ...clock(), countOnly: true });
-    if (count > 0n) throw refuse("exists");
-    const { entries } = await client.keys.list(key, { ...clock(), exact: true, deleted: true });
-    const [entry] = entries;
-    const gone = refuse("has no history: it never existed, or a compaction has removed it");
-    if (entry === undefined || !equalBytes(entry.name, key)) throw gone;
-    // The newest change is the deletion.
-    const { kvs } = await client.kv
-      .get(key, { ...clock(), revision: entry.modRevision - 1n })
-      .catch((error: unknown) => {
-        throw isClientError(error, GrpcCode.OutOfRange) ? gone : error;
-      });
-    const [before] = kvs;
-    if (before === undefined) throw gone;
-    if (before.lease !== 0n)
+    if ((await client.kv.get(key, { countOnly: true })).count > 0n) throw refuse("exists");
+    const history = await openHistory(context, oneKey(key));
+    const query = { from: history.source.first, limit: 1, onlyDeletions: false };
+    const [last] = (await Array.fromAsync(newestSummaries(history, query))).flat();
+    if (last === undefined) throw refuse("has no history: it never existed, or a compaction has removed it");
+    if (last.counts.delete === 0) throw refuse("exists");
+    const target = await Target.open(client, bytesToLatin1(key));
+    await using spool = new Spool(context.host.environment);
+    const plan = new UndoPlan({ revisions: RevisionList.of([last.revision]) }, { history, target, spool });
+    await plan.make();
+    const before = last.revision - 1n;
+    if (plan.left.leased > 0)
       throw refuse(
-        `had a lease, and would never expire without it. Let its program write it again, or read its value with "get --rev ${entry.modRevision - 1n}"`,
+        `had a lease, and would never expire without it. Let its program write it again, or read its value with "get --rev ${before}"`,
       );
-    const { succeeded } = await client
-      .txn()
-      .if(compare(key, "version", "=", 0))
-      .then(put(key, before.value))
-      .commit(clock());
-    if (!succeeded) throw refuse("exists");
-    host.out(`${printableName(key)} is back, as it was at revision ${entry.modRevision - 1n}\n`);
+    const writer = new Writer({}, plan, target);
+    if (plan.size > 0) await writer.writeInBatches();
+    if (writer.writtenCount === 0) throw refuse("exists");
+    context.host.out(`${printableName(key)} is back, as it was at revision ${before}\n`);
   },
 };

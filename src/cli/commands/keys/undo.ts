@@ -1,0 +1,103 @@
+/** `undo`: reverts revisions. It makes the whole plan first, shows it, and only then writes. */
+import { bytesToLatin1 } from "../../../base/bytes.js";
+import { switchFlag } from "../../../base/flags/flag-spec.js";
+import type { CommandContext, CommandSpec } from "../../command.js";
+import { messageBytes } from "../../exchange/calls.js";
+import { carryOut } from "../../exchange/carry-out.js";
+import { Spool } from "../../exchange/spool.js";
+import { Target } from "../../exchange/target.js";
+import { Writer } from "../../exchange/writer.js";
+import { badArguments, CliFailure, cliError, ExitCode } from "../../failure.js";
+import { namedKeys, openHistory, prefixFlag } from "../../history/open-history.js";
+import { RevisionList } from "../../history/revision-list.js";
+import { UndoPlan } from "../../history/undo-plan.js";
+import { UndoReport } from "../../history/undo-report.js";
+import type { CliHost } from "../../host.js";
+import { LineReader } from "../../standard-input.js";
+
+export const undoCommand: CommandSpec = {
+  use: "undo [options] <revision> [key]",
+  description: `Reverts what a revision did: it writes deleted and changed keys as they were, and deletes created ones. quorate history finds
+the revision. A range such as 7-9 or a list such as 7,12 reverts several. With a key, it reverts only that key or prefix.
+
+It shows the plan, and asks if its input is a terminal. It lists the keys that it leaves: those that had or have a lease, and
+those that have changed since, for which it exits with 7.
+
+The changes are one transaction if they fit into one. Otherwise the command says so, and if it is interrupted, running it again
+completes it. It prints the command that undoes it. A large revision needs twice its size in TMPDIR.`,
+  examples: `  quorate undo 1042 --dry-run
+  quorate undo 1042
+  quorate undo 1040-1042 --prefix shop/cart/`,
+  flags: [
+    switchFlag("dry-run", "list all that would be created, changed and deleted, and write nothing"),
+    prefixFlag,
+    { ...switchFlag("yes", "do not ask"), short: "y" },
+  ],
+  drawsScreen: true,
+  messageBytes,
+  async run(context) {
+    const { flags, host, positional } = context;
+    const [revisionsText, key] = positional;
+    if (revisionsText === undefined || positional.length > 2)
+      throw badArguments("undo command needs a revision, which quorate history shows, and at most one key");
+    const revisions = RevisionList.parse(revisionsText);
+    const named = namedKeys(key, flags);
+    const history = await openHistory(context, named);
+    const target = await Target.open(
+      (await context.session()).client(),
+      bytesToLatin1(history.spans[0]!.key),
+    );
+    await using spool = new Spool(host.environment);
+    using report = new UndoReport(context, { history, revisions });
+    const plan = new UndoPlan(
+      {
+        revisions,
+        onVerdict: (verdict, key) => report.list(verdict, key),
+        onBatch: () => report.flush(),
+        onProgress: (step, done, total) => report.showProgress(step, done, total),
+      },
+      { history, target, spool },
+    );
+    await plan.make();
+    report.showPlan(plan);
+    const asks = plan.size > 0 && host.inputIsTerminal && !report.isDryRun && !flags.bool("yes");
+    if (asks && !(await agrees(host))) throw cliError("nothing was written");
+    const newer = plan.left.newer + (await write(context, { plan, target, report }));
+    if (newer > 0 && !report.isDryRun)
+      throw new CliFailure(ExitCode.Conflict, `keys that have changed since were left as they are: ${newer}`);
+  },
+};
+
+async function agrees(host: CliHost): Promise<boolean> {
+  host.error("Continue? [y/N] ");
+  return /^y(es)?$/i.test(((await new LineReader(host.stdin.text()).next()) ?? "").trim());
+}
+
+/** Returns the number of keys that somebody has changed since the plan. Errors: CliFailure, QuorateClientError. */
+async function write(
+  { host }: CommandContext,
+  { plan, target, report }: { readonly plan: UndoPlan; readonly target: Target; readonly report: UndoReport },
+): Promise<number> {
+  const writer = new Writer(
+    {
+      // Until here, a signal may simply end the process.
+      signal: report.isDryRun ? undefined : host.untilInterrupted(),
+      onConflict: ({ key }) => report.list("newer", key),
+      onProgress: (done) => report.showProgress("Writing", done, plan.size),
+    },
+    plan,
+    target,
+  );
+  try {
+    await carryOut(writer, report);
+    await report.flush();
+    report.summarize(plan, writer);
+  } catch (error) {
+    await report.flush();
+    report.advise(error, plan);
+    throw error;
+  } finally {
+    await report.showWayBack(plan, writer);
+  }
+  return writer.conflicts;
+}

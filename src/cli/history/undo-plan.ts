@@ -1,0 +1,156 @@
+/**
+ * Compares the changes of some revisions with the cluster, and lists the writes that revert them. It writes nothing.
+ *
+ * A key is reverted to what it was before the first of these revisions, if no other revision has changed it since. For a key that exists,
+ * its last revision shows that, and the write has it as a condition. A deleted key has no revision, so its later history is read too.
+ */
+import { bytesToLatin1 } from "../../base/bytes.js";
+import type { ChangeKind, KeyState } from "../../base/exchange/verdict.js";
+import { mapConcurrently } from "../exchange/calls.js";
+import type { Change } from "../exchange/plan.js";
+import { SortedList } from "../exchange/sorted-list.js";
+import { type Spool, SpooledList } from "../exchange/spool.js";
+import { requestBytes, type Target, type WantedPair } from "../exchange/target.js";
+import type { WritePlan } from "../exchange/writer.js";
+import { changesOf, type History, narrowed, requireRevisions } from "./open-history.js";
+import type { RevisionList } from "./revision-list.js";
+import { Tally } from "./summaries.js";
+
+/** "equal": as before the revisions already. "newer": changed since. "leased": it had a lease, or has one. */
+export type UndoVerdict = ChangeKind | "equal" | "newer" | "leased";
+
+/** The way back for a key: `value` is the former one. */
+interface Reversal extends WantedPair {
+  readonly hadLease: boolean;
+  /** The key's revision after the change; 0 if it was deleted. */
+  readonly revision: bigint;
+  readonly isChangedSince?: boolean;
+}
+
+/** A change by a revision that is not undone. */
+interface OtherChange {
+  readonly key: string;
+}
+
+interface UndoOptions {
+  readonly revisions: RevisionList;
+  readonly onVerdict?: (verdict: UndoVerdict, key: string) => void;
+  /** Called after each batch of verdicts. The plan waits for it. */
+  readonly onBatch?: () => Promise<void>;
+  readonly onProgress?: (step: string, done: number, total: number | undefined) => void;
+}
+
+export class UndoPlan extends Tally implements WritePlan {
+  readonly left = { equal: 0, newer: 0, leased: 0 };
+  requestBytes = 0;
+  largest: Change | undefined;
+  private readonly steps: SortedList<Reversal | OtherChange>;
+  /** Deletions come last, so a key that has moved is never missing under both names. */
+  private readonly puts: SpooledList<Change>;
+  private readonly deletions: SpooledList<Change>;
+
+  constructor(
+    private readonly options: UndoOptions,
+    private readonly parts: { readonly history: History; readonly target: Target; readonly spool: Spool },
+  ) {
+    super();
+    this.steps = new SortedList(parts.spool);
+    this.puts = new SpooledList(parts.spool);
+    this.deletions = new SpooledList(parts.spool);
+  }
+
+  /** Errors: CliFailure, QuorateClientError. */
+  async make(): Promise<void> {
+    const { history, target } = this.parts;
+    const { revisions, onBatch, onProgress } = this.options;
+    requireRevisions(history.source, revisions.first, revisions.last);
+    const { count, deleted } = await this.readRevisions();
+    if (deleted.size > 0) await this.readLaterDeletions(deleted.prefix);
+    await this.steps.flush();
+    const compared = mapConcurrently(target.batches(this.reversals()), async (items) => ({
+      items,
+      states: await target.statesAtStart(items),
+    }));
+    let done = 0;
+    for await (const { items, states } of compared) {
+      for (const [at, reversal] of items.entries()) await this.decide(reversal, states[at]!);
+      await onBatch?.();
+      done += items.length;
+      onProgress?.("Comparing", done, count);
+    }
+  }
+
+  async *changes(): AsyncGenerator<Change, void, undefined> {
+    yield* this.puts;
+    yield* this.deletions;
+  }
+
+  private async readRevisions(): Promise<{ readonly count: number; readonly deleted: Tally }> {
+    const { revisions, onProgress } = this.options;
+    const deleted = new Tally();
+    let count = 0;
+    for await (const { revision, changes } of changesOf(
+      this.parts.history,
+      revisions.first,
+      revisions.last,
+    )) {
+      const isUndone = revisions.has(revision);
+      for (const { key: bytes, before, after } of changes) {
+        const key = bytesToLatin1(bytes);
+        const hadLease = (before?.lease ?? 0n) !== 0n;
+        const reversal = { key, value: before?.value, hadLease, revision: after?.modRevision ?? 0n };
+        await this.steps.add(isUndone ? reversal : { key });
+        if (isUndone && after === undefined) deleted.add("delete", key);
+      }
+      if (isUndone) count += changes.length;
+      onProgress?.("Collecting", count, undefined);
+    }
+    return { count, deleted };
+  }
+
+  private async readLaterDeletions(prefix: Uint8Array): Promise<void> {
+    const history = narrowed(this.parts.history, prefix);
+    for await (const { changes } of changesOf(history, this.options.revisions.last + 1n, history.source.last))
+      for (const { key, after } of changes)
+        if (after === undefined) await this.steps.add({ key: bytesToLatin1(key) });
+  }
+
+  /** Joins the steps of each key, which are in the order of their revisions. */
+  private async *reversals(): AsyncGenerator<Reversal, void, undefined> {
+    let joined: Reversal | undefined;
+    for await (const step of this.steps) {
+      if (step.key !== joined?.key) {
+        if (joined !== undefined) yield joined;
+        joined = "revision" in step ? step : undefined;
+      } else if ("revision" in step) joined = { ...joined, revision: step.revision };
+      else joined = { ...joined, isChangedSince: true };
+    }
+    if (joined !== undefined) yield joined;
+  }
+
+  private async decide(reversal: Reversal, state: KeyState): Promise<void> {
+    const { key, value, revision } = reversal;
+    const kind = undoVerdict(reversal, state);
+    this.options.onVerdict?.(kind, key);
+    if (kind === "equal" || kind === "newer" || kind === "leased") {
+      this.left[kind]++;
+      return;
+    }
+    this.add(kind, key);
+    const change = { key, value, kind, revision, lease: 0n, line: 0 };
+    await (kind === "delete" ? this.deletions : this.puts).add(change);
+    this.requestBytes += requestBytes(change);
+    if (this.largest === undefined || requestBytes(change) > requestBytes(this.largest))
+      this.largest = change;
+  }
+}
+
+/** A lease shows that a running program owns the key. Without that lease, the key would never expire. */
+function undoVerdict({ value, hadLease, revision, isChangedSince }: Reversal, state: KeyState): UndoVerdict {
+  if (hadLease) return "leased";
+  if (state.isAsWanted && state.lease === 0n) return "equal";
+  if (isChangedSince === true || state.revision !== revision) return "newer";
+  if (state.lease !== 0n) return "leased";
+  if (value === undefined) return "delete";
+  return revision === 0n ? "create" : "change";
+}
