@@ -65,6 +65,17 @@ describe("log lines have the format that log collectors of etcd expect", () => {
     expect(formatConsoleLine({ ...line, fields: {} })).toMatch(/say "hi"\n$/);
   });
 
+  test("a name in the message or a field neither breaks the line nor controls a terminal", () => {
+    const name = "иван\n\t\x1b[2J\x9b\u2028";
+    const named = { ...line, message: `${name} waits`, fields: { name } };
+    expect(formatConsoleLine(named).split("\t").slice(3)).toEqual([
+      "иван\\x0a\\x09\\x1b[2J\\u009b\\u2028 waits",
+      '{"name": "иван\\n\\t\\u001b[2J\\u009b\\u2028"}\n',
+    ]);
+    expect(formatJsonLine(named)).toMatch(/^[ -~иван]+\n$/);
+    expect(JSON.parse(formatJsonLine(named))).toMatchObject({ msg: named.message, name });
+  });
+
   test("a field that cannot be written as JSON does not make logging fail", () => {
     const loop: Record<string, unknown> = { inner: 5n };
     loop.self = loop;

@@ -56,6 +56,11 @@ export function shell(
   );
 }
 
+/** How a printed command names a member: by its ID if its name would be read as a flag. */
+export function memberArgument(name: string, id: bigint): string {
+  return name.startsWith("-") ? id.toString(16) : name;
+}
+
 const needsNoQuotes = /^[\w@%+:,./-][\w@%+:,./=-]*$/;
 /** Excludes the backslash, which fish reads as an escape between single quotes too, and so also bytes that are not UTF-8. */
 const fitsSingleQuotes = /^(?:(?!\\)[\p{L}\p{M}\p{N}\p{P}\p{S} ])*$/u;

@@ -6,17 +6,12 @@
  * Counting costs time at each request. So it begins when somebody asks, and ends when nobody has asked for a while.
  */
 
-import { bytesToLatin1 } from "../../base/bytes.js";
+import { bytesToLatin1, latin1ToBytes, utf8Bytes } from "../../base/bytes.js";
 import type { Identity } from "../../core/auth/caller.js";
 import type { Clock } from "../../core/ports/clock.js";
+import type { BusyName } from "../../gen/quorate.js";
 import { hostOf } from "../../loop/client.js";
 import { loadLimits } from "./limits.js";
-
-interface BusyName {
-  /** Bytes as latin1. */
-  readonly name: string;
-  readonly perSecond: number;
-}
 
 interface BusyNamesAnswer {
   readonly prefixes: readonly BusyName[];
@@ -31,9 +26,9 @@ const shortestMs = 900;
 const countedMsMax = 30_000;
 
 export class BusyNames {
-  private readonly prefixes = new FrequentNames();
-  private readonly users = new FrequentNames();
-  private readonly addresses = new FrequentNames();
+  private readonly prefixes = new FrequentNames(latin1ToBytes);
+  private readonly users = new FrequentNames(utf8Bytes);
+  private readonly addresses = new FrequentNames(utf8Bytes);
   private sinceMs = 0;
   private answer = nobody;
   private stopLater: (() => void) | undefined;
@@ -85,6 +80,8 @@ export class BusyNames {
 class FrequentNames {
   private counts = new Map<string, number>();
 
+  constructor(private readonly bytesOf: (name: string) => Uint8Array) {}
+
   count(name: string): void {
     const { counts } = this;
     const known = counts.get(name);
@@ -97,7 +94,10 @@ class FrequentNames {
   take(passedMs: number): readonly BusyName[] {
     const sorted = [...this.counts].sort(([, a], [, b]) => b - a).slice(0, loadLimits.busyNamesShownMax);
     this.counts = new Map();
-    return sorted.map(([name, count]) => ({ name, perSecond: (1_000 * count) / passedMs }));
+    return sorted.map(([name, count]) => ({
+      name: this.bytesOf(name),
+      requestsPerSecond: (1_000 * count) / passedMs,
+    }));
   }
 
   /** Each count that it lowers was raised before, so a request costs the same on average, however many names there are. */

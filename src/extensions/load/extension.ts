@@ -1,11 +1,10 @@
 /** What this member does now, and what was slow: `quorate top` and the dashboard ask each member. */
 
-import { latin1ToBytes } from "../../base/bytes.js";
 import type { DurationCounts } from "../../base/collections/duration-counts.js";
 import { quorateCommit } from "../../base/etcd/release.js";
 import { quorateVersion } from "../../base/etcd/version.js";
 import { residentBytes } from "../../base/resident-bytes.js";
-import { type BusyName, LoadDefinition, RecordsDefinition } from "../../gen/quorate.js";
+import { LoadDefinition, RecordsDefinition } from "../../gen/quorate.js";
 import { processLoop } from "../../loop/process-loop.js";
 import { seesClients } from "../../net/api/auth/sees-clients.js";
 import { wireMember } from "../../net/api/cluster.js";
@@ -65,9 +64,9 @@ function memberLoad(
         writes: wireCounts(measured.writes),
         syncs: wireCounts(measured.syncs),
         syncingMs: BigInt(Math.round(clock.monotonicMs() - (measured.syncs.beganMs ?? clock.monotonicMs()))),
-        busyPrefixes: busy.prefixes.map(wireName),
-        busyUsers: busy.users.map(wireName),
-        busyAddresses: busy.addresses.map(wireName),
+        busyPrefixes: [...busy.prefixes],
+        busyUsers: [...busy.users],
+        busyAddresses: [...busy.addresses],
         members: member.cluster.members().map(wireMember),
         joining: { members: member.cluster.joining().map(({ id, ...known }) => ({ member: id, ...known })) },
         peerExposure: (await peerExposure()) ?? "",
@@ -101,8 +100,4 @@ function slowRequests({ member, measured }: MemberExtensionContext): ServiceMeth
 
 function wireCounts({ counts }: DurationCounts): bigint[] {
   return counts.map(BigInt);
-}
-
-function wireName({ name, perSecond }: { readonly name: string; readonly perSecond: number }): BusyName {
-  return { name: latin1ToBytes(name), requestsPerSecond: perSecond };
 }

@@ -2,7 +2,7 @@
  * A member whose flags name none of its stored peer URLs cannot be rebuilt: its empty process asks to join with other URLs, and the leader
  * answers that its name is taken. That is the state after all members have got new addresses, where no quorum can run `member update`.
  */
-import { shell } from "../../base/text/printed-text.js";
+import { memberArgument, shell } from "../../base/text/printed-text.js";
 import { isSameProcess, type ProcessIdentity } from "../../core/identity/origin.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { SelfManagedPort } from "../../core/ports/self-managed.js";
@@ -11,12 +11,12 @@ import type { Blocker } from "../../core/self-managed/blockers.js";
 type Port = Pick<SelfManagedPort, "ownUrls" | "isOwnUrl" | "originAt">;
 
 /** `own`: the record of this member. */
-export function storedUrlBlocker({ name, peerUrls }: MemberRecord, port: Port): Blocker | undefined {
+export function storedUrlBlocker({ id, name, peerUrls }: MemberRecord, port: Port): Blocker | undefined {
   if (peerUrls.some(port.isOwnUrl)) return undefined;
   return {
     cause: "flags",
     reason: `the flags of ${name} lack its stored peer URL ${peerUrls.join()}`,
-    advice: shell`Restart it with that URL in its flags, or store the one that they have: quorate member update ${name} --peer-urls=${port.ownUrls.join()}`,
+    advice: shell`Restart it with that URL in its flags, or store the one that they have: quorate member update ${memberArgument(name, id)} --peer-urls=${port.ownUrls.join()}`,
   };
 }
 

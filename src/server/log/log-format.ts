@@ -1,6 +1,10 @@
-/** The two formats of a log line. A field that cannot be written as JSON never makes logging fail. */
+/**
+ * The two formats of a log line. A field that cannot be written as JSON never makes logging fail. Messages and fields have names that
+ * others have chosen, so no control character reaches the log.
+ */
 import { limits } from "../../base/limits.js";
 import type { LogFields, LogLevel } from "../../base/logger.js";
+import { escapeControls } from "../../base/text/printed-text.js";
 import { WallTime } from "../../base/wall-time.js";
 
 export interface LogLine {
@@ -16,13 +20,13 @@ export function formatJsonLine(line: LogLine): string {
   const caller = JSON.stringify(line.caller);
   const message = JSON.stringify(line.message);
   const head = `{"level":"${line.level}","ts":"${line.timestamp}","caller":${caller},"msg":${message}`;
-  return `${head}${fieldsText(line.fields, ",", ":", ",")}}\n`;
+  return `${escapeControls(head + fieldsText(line.fields, ",", ":", ","))}}\n`;
 }
 
 /** Time, level, caller, message and the fields as JSON, separated by tabs. */
 export function formatConsoleLine(line: LogLine): string {
-  const head = `${line.timestamp}\t${line.level}\t${line.caller}\t${line.message}`;
-  const fields = fieldsText(line.fields, "", ": ", ", ");
+  const head = `${line.timestamp}\t${line.level}\t${line.caller}\t${escapeControls(line.message)}`;
+  const fields = escapeControls(fieldsText(line.fields, "", ": ", ", "));
   return fields === "" ? `${head}\n` : `${head}\t{${fields}}\n`;
 }
 

@@ -19,7 +19,7 @@ class HandClock {
   }
 }
 
-const alice: Identity = { kind: "user", name: "alice", authRevision: 1 };
+const alice: Identity = { kind: "user", name: "алиса", authRevision: 1 };
 
 test.each([
   ["/registry/pods/default/web-1", "/registry/pods/"],
@@ -30,13 +30,14 @@ test.each([
   ["key17", "key"],
   ["greeting", "greeting"],
   ["/a", "/a"],
+  ["ключ/a", "ключ/"],
 ])("the key %s counts for the prefix %s", (key, prefix) => {
   const clock = new HandClock();
   const busy = new BusyNames(clock);
   busy.busiest();
   busy.count(utf8Bytes(key), anonymous, "[::1]:77");
   clock.ms += 2_000;
-  expect(busy.busiest().prefixes).toMatchObject([{ name: prefix }]);
+  expect(busy.busiest().prefixes).toMatchObject([{ name: utf8Bytes(prefix) }]);
 });
 
 test("names are counted from the first question, as requests a second since the last one", () => {
@@ -50,13 +51,13 @@ test("names are counted from the first question, as requests a second since the 
   clock.ms += 2_000;
   const expected = {
     prefixes: [
-      { name: "/jobs/", perSecond: 15 },
-      { name: "greeting", perSecond: 0.5 },
+      { name: utf8Bytes("/jobs/"), requestsPerSecond: 15 },
+      { name: utf8Bytes("greeting"), requestsPerSecond: 0.5 },
     ],
-    users: [{ name: "alice", perSecond: 15 }],
+    users: [{ name: utf8Bytes("алиса"), requestsPerSecond: 15 }],
     addresses: [
-      { name: "10.0.0.5", perSecond: 15 },
-      { name: "[::1]", perSecond: 0.5 },
+      { name: utf8Bytes("10.0.0.5"), requestsPerSecond: 15 },
+      { name: utf8Bytes("[::1]"), requestsPerSecond: 0.5 },
     ],
   };
   expect(busy.busiest()).toEqual(expected);
@@ -77,6 +78,6 @@ test("one busy prefix is found among more names than a member remembers", () => 
   }
   clock.ms += 1_000;
   const { prefixes } = busy.busiest();
-  expect(prefixes[0]!.name).toBe("/busy/");
+  expect(prefixes[0]!.name).toEqual(utf8Bytes("/busy/"));
   expect(prefixes.length).toBeLessThanOrEqual(loadLimits.busyNamesShownMax);
 });

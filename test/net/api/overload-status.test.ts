@@ -40,7 +40,11 @@ test("only root sees the busiest users", async () => {
   await auth.userGrantRole("root", "root");
   await auth.enable();
   using busiest = vi.spyOn(BusyNames.prototype, "busiest");
-  busiest.mockReturnValue({ prefixes: [], addresses: [], users: [{ name: "payroll", perSecond: 5 }] });
+  busiest.mockReturnValue({
+    prefixes: [],
+    addresses: [],
+    users: [{ name: Buffer.from("payroll"), requestsPerSecond: 5 }],
+  });
   const seenBy = async (user: string) =>
     (await cluster.client({ auth: { user, password: "pw" } }).load.member()).busyUsers;
   expect(await seenBy("root")).toHaveLength(1);
