@@ -1,6 +1,6 @@
 /**
  * Certificates that end soon, and files with which the next start or connection would fail. Each member judges its own
- * (server/tls/certificate-inventory.ts), by its own clock.
+ * (server/tls/certificate-inventory.ts), by its own clock unless the others disagree with that (clock-problems.ts).
  */
 import { durationText } from "../base/text/quantities.js";
 import type { OwnCertificate } from "../gen/quorate.js";
@@ -106,6 +106,7 @@ function dueProblems(found: readonly MemberCertificate[]): readonly Problem[] {
   return byFile(found).map((same) => ({
     code: `${same[0]!.isCa ? "ca" : "certificate"}_${same[0]!.leftMs < 0 ? "expired" : "expiring"}`,
     members: namesOf(same),
+    endMs: same[0]!.endMs,
     text: textOf(same),
     advice: same[0]!.isAutomatic ? automaticAdvice : renewalAdvice,
   }));
@@ -141,6 +142,7 @@ function clientProblems(members: readonly ReportingMember[]): readonly Problem[]
     return {
       code: "client_certificate_expiring",
       members: [],
+      endMs: first.endMs,
       text: `The certificate of ${who} at ${addresses} ${endText(first)}`,
       advice,
     };
@@ -152,6 +154,7 @@ function clientProblems(members: readonly ReportingMember[]): readonly Problem[]
     {
       code: "client_certificate_expiring",
       members: [],
+      endMs: all.at(-1)?.endMs,
       text: `The certificates of at least ${more} more clients expire soon`,
       advice,
     },

@@ -152,6 +152,8 @@ export interface Problem {
   readonly members: readonly string[];
   readonly text: string;
   readonly advice: string;
+  /** For a problem of a certificate: when that expires. */
+  readonly endMs?: number | undefined;
   /** The page of the dashboard that helps. */
   readonly page?: "members" | "space";
 }

@@ -1,7 +1,7 @@
 /** Finds broken links, from this program to a member or between members. Each member reports the reason, as far as it knows it. */
 
 import { faultTolerance, quorumOf } from "../base/quorum.js";
-import { shell } from "../base/text/printed-text.js";
+import { memberArgument, shell } from "../base/text/printed-text.js";
 import { renewalAdvice } from "./certificate-problems.js";
 import { type MemberView, type Problem, shownName } from "./cluster-view.js";
 import { isApart, lagsOnFullDisk } from "./trouble-problems.js";
@@ -78,8 +78,12 @@ export function hasDividedQuorum(members: readonly MemberView[]): boolean {
 
 /** `waiting`: those whose process runs, but not as a member. */
 export function noLeaderProblem(members: readonly MemberView[], waiting: readonly MemberView[]): Problem {
-  const problem = { code: "no_leader", members: [], text: "No leader answers: writes wait" } as const;
   const unknown = members.filter((member) => isLost(member, members) && !isKnownToRun(member, members));
+  const problem = {
+    code: "no_leader",
+    members: unknown.map(shownName),
+    text: "No leader answers: writes wait",
+  } as const;
   if (unknown.length === 0)
     return { ...problem, advice: "A majority must reach each other. An election takes some seconds" };
   if (unknown.every((member) => waiting.includes(member)))
@@ -123,7 +127,7 @@ export function linkProblems(members: readonly MemberView[]): readonly Problem[]
       .filter((member) => !isApart(member.status!) && !isCatchingUp(member, members))
       .map(
         (member): Problem => ({
-          code: "member_cut_off",
+          code: failsForTls(member, leader!) ? "peer_tls_failing" : "member_cut_off",
           members: [shownName(member)],
           text: `${shownName(member)} does not reach the leader: its writes wait`,
           advice: reasonsOf(member, leader!),
@@ -134,7 +138,7 @@ export function linkProblems(members: readonly MemberView[]): readonly Problem[]
       .filter(([one, other]) => one.brokenLinks?.has(other.id) || other.brokenLinks?.has(one.id))
       .map(
         ([one, other]): Problem => ({
-          code: "link_broken",
+          code: failsForTls(one, other) ? "peer_tls_failing" : "link_broken",
           members: [shownName(one), shownName(other)],
           text: `${shownName(one)} and ${shownName(other)} do not reach each other`,
           advice: `${consequenceOf(one, other, members)}. ${reasonsOf(one, other)}`,
@@ -150,7 +154,7 @@ export function silentProblem(member: MemberView, members: readonly MemberView[]
   const refusing = members.find(({ brokenLinks }) => brokenLinks?.get(member.id)?.isRefusal);
   const repair =
     hasLeader(members) && member.name !== ""
-      ? shell`. If it was restored alone, rebuild it: quorate member repair ${member.name}`
+      ? shell`. If it was restored alone, rebuild it: quorate member repair ${memberArgument(member.name, BigInt(member.id))}`
       : "";
   if (member.isStranger || refusing !== undefined)
     return {
@@ -204,6 +208,10 @@ export function silentProblem(member: MemberView, members: readonly MemberView[]
     text: `${shownName(member)} does not answer${isConfirmed ? ", neither here nor to other members" : ""}`,
     advice: `It is down, cut off or overloaded. Look at its process and its log${tried}${reasons && `. ${reasons}`}`,
   };
+}
+
+function failsForTls(one: MemberView, other: MemberView): boolean {
+  return [one.brokenLinks?.get(other.id), other.brokenLinks?.get(one.id)].some((link) => link?.isTlsFailure);
 }
 
 function consequenceOf(one: MemberView, other: MemberView, members: readonly MemberView[]): string {

@@ -1,7 +1,7 @@
 /** What the members of a self-managed cluster report. Pure: the dashboard runs it in a browser. */
 import { timestampText } from "../base/text/quantities.js";
 import type { MembershipProblem, ReportedChange } from "../gen/trouble.js";
-import { type MemberView, type Problem, shownName } from "./cluster-view.js";
+import type { MemberView, Problem } from "./cluster-view.js";
 import { hasDividedQuorum } from "./link-problems.js";
 import { isProblemCode } from "./problem-codes.js";
 
@@ -11,18 +11,15 @@ export function membershipProblems(members: readonly MemberView[]): readonly Pro
   // The same advice would give up writes that are not lost: these members only have to connect.
   if (!isLed && hasDividedQuorum(members)) return [];
   return members
-    .filter(({ status }) => status?.hasLeader === isLed)
-    .flatMap((member) => member.status?.membership?.problems?.map((one) => problemOf(one, member)) ?? [])
-    .filter(({ text }, at, all) => all.findIndex((first) => first.text === text) === at);
+    .flatMap(({ status }) => (status?.hasLeader === isLed ? (status.membership?.problems ?? []) : []))
+    .filter(({ text }, at, all) => all.findIndex((first) => first.text === text) === at)
+    .map(problemOf);
 }
 
-function problemOf(
-  { code = "membership_waiting", text, advice }: MembershipProblem,
-  from: MemberView,
-): Problem {
+function problemOf({ code = "membership_waiting", text, advice }: MembershipProblem): Problem {
   return {
     code: isProblemCode(code) ? code : "unknown",
-    members: code === "quorum_lost" ? [shownName(from)] : [],
+    members: [],
     text: text.replaceAll('"', "'"),
     advice,
     page: "members",

@@ -97,8 +97,10 @@ export const problemCodes = {
 
 export type ProblemCode = keyof typeof problemCodes;
 
-export function severityOf(code: ProblemCode): Severity {
-  return problemCodes[code][0];
+/** The highest severity of these problems. */
+export function severityOf(problems: readonly { readonly code: ProblemCode }[]): Severity {
+  const all = problems.map(({ code }) => problemCodes[code][0]);
+  return (["critical", "warning"] as const).find((severity) => all.includes(severity)) ?? "info";
 }
 
 export function isProblemCode(code: string): code is ProblemCode {

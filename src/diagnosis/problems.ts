@@ -2,7 +2,7 @@
 import { shell } from "../base/text/printed-text.js";
 import { blockerAdvice } from "../core/self-managed/blockers.js";
 import { expiredProblems, expiringProblems } from "./certificate-problems.js";
-import { clockProblems } from "./clock-problems.js";
+import { clockProblems, withRightClocks } from "./clock-problems.js";
 import {
   type Alarm,
   type BusyCaller,
@@ -41,7 +41,7 @@ const slowWriteMs = 200;
 /** The part of all requests that makes one caller the cause. */
 const mainShare = 0.5;
 
-/** The most urgent comes first. */
+/** Causes and their effects alike, the most urgent first. People see them through causes.ts. */
 export function problemsOf(view: ClusterView, waiting: readonly Problem[] = []): readonly Problem[] {
   const { members, alarms, newestIndex } = view;
   const problems: Problem[] = [];
@@ -72,7 +72,7 @@ export function problemsOf(view: ClusterView, waiting: readonly Problem[] = []):
     ...rolledBack,
     ...saidOf("member_copied", "disk_full", "peer_url_unreachable", "member_overloaded"),
   ];
-  problems.push(...expiredProblems(members), ...causes);
+  problems.push(...expiredProblems(withRightClocks(members)), ...causes);
   for (const { alarm, memberID } of alarms) {
     if (alarm === "CORRUPT") problems.push({ ...corruptionProblem(memberID, members), page: "members" });
     else if (alarm === "NOSPACE")
@@ -112,7 +112,7 @@ export function problemsOf(view: ClusterView, waiting: readonly Problem[] = []):
     ...clockProblems(members),
     ...said.filter((problem) => !causes.includes(problem)),
     ...exposureProblems(members),
-    ...expiringProblems(members),
+    ...expiringProblems(withRightClocks(members)),
   );
   return problems;
 }

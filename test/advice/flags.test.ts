@@ -4,8 +4,8 @@ import { rename } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { problemText } from "../../src/cli/top/plain-table.js";
+import { findingsOf } from "../../src/diagnosis/causes.js";
 import type { MemberPace } from "../../src/diagnosis/cluster-view.js";
-import { problemsOf } from "../../src/diagnosis/problems.js";
 import { writeTlsFiles } from "../support/certificates/certificates.js";
 import { advised, type, whyAt } from "../support/manual/advice.js";
 import { longTest } from "../support/vitest/long-test.js";
@@ -90,7 +90,7 @@ test("the advice for a busy member and a slow disk works", async () => {
   const adviceFor = (pace: Partial<MemberPace>, name = "busy/") => {
     const members = [{ id: "1", name: "m0", urls: [member.url], pace: { requestsPerSecond: 10, ...pace } }];
     const callers = [{ kind: "prefix", name, bytes: Buffer.from(name), requestsPerSecond: 10 }];
-    return problemText(problemsOf({ members, callers, alarms: [] } as never));
+    return problemText(findingsOf({ members, callers, alarms: [] } as never));
   };
   const limits = {
     "busy/": await advised(adviceFor({ cpuShare: 1 }), "quorate limit set … … --requests N"),

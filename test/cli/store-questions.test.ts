@@ -208,7 +208,7 @@ test("why names each fallback once, with the members that use it", () => {
     { name: "m3", load: { fallbacks: [checksums, pool] } },
   ];
   expect(checklistAdvice(members)).toEqual([
-    { text: "Small pool at m1, m3", advice: "a" },
-    { text: "Slow checksums at m3", advice: "b" },
+    { code: "runtime_fallback", members: ["m1", "m3"], text: "Small pool at m1, m3", advice: "a" },
+    { code: "runtime_fallback", members: ["m3"], text: "Slow checksums at m3", advice: "b" },
   ]);
 });

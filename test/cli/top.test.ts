@@ -31,7 +31,7 @@ test("top shows each member that answers, also without a majority, and names the
   // It notices that after an election timeout.
   await expect.poll(top).toContain("! No leader answers");
   const part = await top();
-  expect(part).toContain(`! ${second!.name} does not answer`);
+  expect(part).toContain(`Also: ${second!.name} does not answer`);
   const roles = part.match(/no answer|unstarted │|follower/g);
   expect(roles?.sort()).toEqual(["follower", "no answer", "no answer", "unstarted │"]);
 });

@@ -1,7 +1,7 @@
 /** Ids, names and prefixes come from other users of the cluster. If this fails, they can control an operator's terminal or shell. */
 import { beforeAll, expect, test } from "vitest";
 import { problemText } from "../../src/cli/top/plain-table.js";
-import { problemsOf } from "../../src/diagnosis/problems.js";
+import { findingsOf } from "../../src/diagnosis/causes.js";
 import { run } from "../support/fakes/fake-host.js";
 import { forAllTests } from "../support/vitest/fixtures.js";
 import { startQuorate } from "./one-quorate.js";
@@ -59,7 +59,7 @@ test.each([
     alarms: [],
     callers: [{ kind: "prefix", name, bytes: Buffer.from(name), requestsPerSecond: 10 }],
   };
-  expect(problemText(problemsOf(view as never))).toContain(command);
+  expect(problemText(findingsOf(view as never))).toContain(command);
 });
 
 test("prefixes that are not UTF-8 keep different names", async () => {

@@ -106,6 +106,14 @@ test("a member that never had an address here is known as a stranger from the ot
   expect(problems(leader, {}, { isSilent: true })[0]).toContain("m3 does not answer");
 });
 
+test.each([
+  ["it's m3", "'it'\\''s m3'"],
+  ["--m3", "3"],
+])("the member %j is one argument in a printed command", (name, argument) => {
+  const refused = { ...leader, isRefusal: true, brokenLinks: { 3: "cluster ID mismatch" } };
+  expect(problems(refused, {}, { name, isSilent: true })[0]).toContain(`quorate member repair ${argument}. `);
+});
+
 test("through one forwarded port, members that the cluster reaches are not called down", () => {
   const reached = (name: string) =>
     `${name} does not answer here, but the cluster reaches it. It is connected to m1. Check the network path from here to its client port`;

@@ -16,7 +16,7 @@ test("after a repair, why and top name the member, and say that no other may fai
   await expect.poll(() => calls.memberRepair(ID)).toBeDefined();
   const typed = async (...words: string[]): Promise<string> =>
     (await run([...words, `--endpoints=${first!.endpoint}`], { program: "quorate" })).out.toString();
-  const said = /! m3 is being rebuilt.*! No further member may fail/s;
+  const said = /! m3 is being rebuilt.*Also: No further member may fail/s;
   await expect.poll(() => typed("why")).toMatch(said);
   await expect
     .poll(() => typed("top", "--once"))

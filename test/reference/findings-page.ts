@@ -1,6 +1,6 @@
 /** docs/reference/findings.md, from the table of codes. */
 import { problemCodes } from "../../src/diagnosis/problem-codes.js";
-import { code, page, table } from "./markdown.js";
+import { code, fenced, page, table } from "./markdown.js";
 
 export const findingsPage = page(
   "Findings of quorate why",
@@ -18,8 +18,14 @@ export const findingsPage = page(
         "The names of the members that the finding is about. It is empty for the cluster as a whole.",
       ],
       ["`text`, `advice`", "What is wrong, and what to do. These sentences may change with any release."],
+      [
+        "`related`",
+        "Only in `problems`: the other problems with the same cause, each with the fields above. The finding's severity and members include theirs.",
+      ],
     ],
   ),
+  `One cause gives one finding: a stopped member is \`member_down\`, with \`low_tolerance\` among its related problems. So look for a code in both places:`,
+  fenced(`quorate why -w json | jq -r '.problems[] | ., .related[] | .code'`, "sh"),
   "## Codes",
   table(
     ["Code", "Severity", "Meaning"],

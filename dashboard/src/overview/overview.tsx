@@ -1,8 +1,9 @@
 /** The first screen: what is wrong and what to do, the members, and their last hour. */
+
+import { detailsOf, findingsOf } from "../../../src/diagnosis/causes.js";
 import { firstRenewalNotes } from "../../../src/diagnosis/certificate-problems.js";
 import { type ClusterView, shownName } from "../../../src/diagnosis/cluster-view.js";
 import { automaticChanges } from "../../../src/diagnosis/membership.js";
-import { problemsOf } from "../../../src/diagnosis/problems.js";
 import { loadCluster } from "../api/cluster.js";
 import { usePolled } from "../api/polled.js";
 import { Members } from "../members/member-list.js";
@@ -29,7 +30,7 @@ function Cluster({ cluster }: { readonly cluster: ClusterView }) {
   const { members } = cluster;
   const answering = members.filter(({ status }) => status !== undefined).map(({ id }) => id);
   const history = usePolled((signal) => loadHistory(members, signal), historyIntervalMs, [answering.join()]);
-  const problems = problemsOf(cluster);
+  const problems = findingsOf(cluster);
   const changes = automaticChanges(members);
   const awaited = members.filter(({ isAwaited }) => isAwaited).map(shownName);
   return (
@@ -41,14 +42,16 @@ function Cluster({ cluster }: { readonly cluster: ClusterView }) {
       {problems.length > 0 && (
         <Notice kind="bad">
           <dl class="problems">
-            {problems.map(({ text, advice, page }) => (
-              <div key={text}>
-                <dt>{text}</dt>
-                <dd>{advice}</dd>
-                {page && (
+            {problems.map((finding) => (
+              <div key={finding.text}>
+                <dt>{finding.text}</dt>
+                {detailsOf(finding).map((line) => (
+                  <dd key={line}>{line}</dd>
+                ))}
+                {finding.page && (
                   <dd>
-                    <a class="button" href={`#${page}`}>
-                      {pageTitles[page]}
+                    <a class="button" href={`#${finding.page}`}>
+                      {pageTitles[finding.page]}
                     </a>
                   </dd>
                 )}

@@ -2,9 +2,8 @@
 
 import { printableName } from "../../base/go/format.js";
 import { escapeControls } from "../../base/text/printed-text.js";
-import type { Problem } from "../../diagnosis/cluster-view.js";
+import { detailsOf, type Finding, findingsOf } from "../../diagnosis/causes.js";
 import type { TopView } from "../../diagnosis/load-cluster.js";
-import { problemsOf } from "../../diagnosis/problems.js";
 import { drawTable } from "../printers/table.js";
 import { columns } from "./columns.js";
 
@@ -13,13 +12,13 @@ export function plainTable(view: TopView): string {
   const rows = view.members.map((member) =>
     columns.map((column) => printableName(column.text(member, view))),
   );
-  return `${drawTable({ header, rows })}Revision ${view.revision}\n\n${problemText(problemsOf(view))}`;
+  return `${drawTable({ header, rows })}Revision ${view.revision}\n\n${problemText(findingsOf(view))}`;
 }
 
-/** Formats the problems and their advice for people. */
-export function problemText(problems: readonly Problem[]): string {
-  const lines = problems.map(
-    ({ text, advice }) => `! ${escapeControls(text)}\n  ${escapeControls(advice)}\n`,
+/** Formats the findings and their advice for people. */
+export function problemText(findings: readonly Finding[]): string {
+  const lines = findings.flatMap((one) => [`! ${one.text}`, ...detailsOf(one).map((line) => `  ${line}`)]);
+  return (
+    lines.map((line) => `${escapeControls(line)}\n`).join("") || "All members answer. Nothing is wrong.\n"
   );
-  return lines.join("") || "All members answer. Nothing is wrong.\n";
 }

@@ -3,10 +3,10 @@
 import { printableName } from "../../base/go/format.js";
 import { escapeControls } from "../../base/text/printed-text.js";
 import { durationText } from "../../base/text/quantities.js";
+import { detailsOf, findingsOf } from "../../diagnosis/causes.js";
 import { shownName } from "../../diagnosis/cluster-view.js";
 import { hasLeader } from "../../diagnosis/link-problems.js";
 import type { TopView } from "../../diagnosis/load-cluster.js";
-import { problemsOf } from "../../diagnosis/problems.js";
 import { addCounts, p50Ms, p99Ms, perSecond } from "../../diagnosis/rates.js";
 import { busyLines } from "./busy-lines.js";
 import { type Column, columns, rateText, requestsOf, sortedMembers } from "./columns.js";
@@ -173,9 +173,11 @@ function totalsOf({ members }: TopView): Line {
 }
 
 function problemLines(view: TopView, linesMax: number): readonly Line[] {
-  const lines = problemsOf(view).flatMap(({ text, advice }): readonly Line[] => [
-    [[`! ${escapeControls(text)}`, "red", "bold"]],
-    [`  ${escapeControls(advice)}`],
+  const each = findingsOf(view).map((finding): readonly Line[] => [
+    [[`! ${escapeControls(finding.text)}`, "red", "bold"]],
+    ...detailsOf(finding).map((line) => [`  ${escapeControls(line)}`]),
   ]);
+  // The effects of one cause must not push another cause off the screen.
+  const lines = each.flat().length <= linesMax ? each.flat() : each.flatMap((all) => all.slice(0, 2));
   return lines.length === 0 ? [] : [...lines.slice(0, Math.max(1, linesMax)), []];
 }

@@ -116,7 +116,9 @@ describe.skipIf(isLeftOut(refusal))(`replication to a full disk (${refusal ?? "a
       .toBe(true);
     await expect
       .poll(() => quorate(roomy, "why"))
-      .toMatch(/lacks disk space.*paused\s+replication.*Delete.*No further member may fail/s);
+      .toMatch(
+        /lacks disk space.*paused\s+replication.*Delete.*Also: .* is degraded.*Also: No further member may fail/s,
+      );
 
     await members[2]!.process.kill();
     const missed = await statusField(roomy, "RaftIndex");

@@ -1,4 +1,5 @@
 /** An operator who types what the product advises, without a thought. Only where that does not help, they open the manual. */
+import type { Finding } from "../../../src/diagnosis/causes.js";
 import type { Problem } from "../../../src/diagnosis/cluster-view.js";
 import { choicesIn, type Step, stepsFor, stepsIn } from "../../support/manual/advised-commands.js";
 import { Violation } from "../checks/violation.js";
@@ -75,7 +76,8 @@ export class Operator {
   async problemsAt(host: Host, endpoints = host.clientUrl): Promise<readonly Problem[]> {
     const { lines } = await this.type(host, ["quorate", "why", "-w", "json"], endpoints);
     // A `why` that reaches nobody prints only its error.
-    return lines[0]?.startsWith("{") ? JSON.parse(lines.join("")).problems : [];
+    const findings: Finding[] = lines[0]?.startsWith("{") ? JSON.parse(lines.join("")).problems : [];
+    return findings.flatMap((one) => [one, ...one.related]);
   }
 
   /** Types a subcommand of `member`, once the links count as steady. */

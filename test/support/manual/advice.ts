@@ -1,5 +1,6 @@
 /** Reads advice as an operator does, and types it. test/advice/complete.test.ts checks that all advice comes here. */
 import { expect } from "vitest";
+import type { Finding } from "../../../src/diagnosis/causes.js";
 import type { Problem } from "../../../src/diagnosis/cluster-view.js";
 import { run } from "../fakes/fake-host.js";
 import { stepsIn } from "./advised-commands.js";
@@ -46,9 +47,11 @@ export async function whyAt(endpoint: string, ...flags: readonly string[]): Prom
   const words = ["why", "-w", "json", `--endpoints=${endpoint}`, ...flags];
   const { exitCode, out, error } = await run(words, { program: "quorate" });
   if (out.length === 0) return error;
-  const { problems, advice }: Record<"problems" | "advice", Problem[]> = JSON.parse(out.toString());
+  const { problems, advice }: { problems: Finding[]; advice: Problem[] } = JSON.parse(out.toString());
   expect(exitCode).toBe(problems.length > 0 ? 1 : 0);
-  return [...problems, ...advice].map((one) => `${one.text}\n${one.advice}\n`).join("");
+  return [...problems.flatMap((one) => [one, ...one.related]), ...advice]
+    .map((one) => `${one.text}\n${one.advice}\n`)
+    .join("");
 }
 
 /** Runs a command, which must succeed or be a `why` that finds a problem, and returns its output. `endpoint` stands in for a missing --endpoints. */

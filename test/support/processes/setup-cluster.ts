@@ -20,6 +20,12 @@ interface SetupOptions {
   readonly addresses?: readonly string[];
 }
 
+interface StartOptions {
+  readonly dataOf?: string;
+  readonly folder?: string | undefined;
+  readonly env?: Readonly<Record<string, string>>;
+}
+
 /** The variables in a file that systemd would read. */
 export function readVariables(file: string): Record<string, string> {
   const lines = readFileSync(file, "utf8").matchAll(/^(\w+)='?(.*?)'?$/gm);
@@ -116,13 +122,11 @@ export class SetupCluster implements AsyncDisposable {
   }
 
   /** Also restarts a member that has ended, on its data. `dataOf`: the address that it had before a move. */
-  startMember(
-    host: string,
-    { dataOf = host, folder }: { readonly dataOf?: string; readonly folder?: string | undefined } = {},
-  ): TestProcess {
+  startMember(host: string, { dataOf = host, folder, env }: StartOptions = {}): TestProcess {
     const member = startFromFolder(
       folder ?? this.folderOf(host),
       join(this.temp.path, `data-${dataOf.split(":").at(-1)}`),
+      env,
     );
     this.members.set(host, member);
     return member;

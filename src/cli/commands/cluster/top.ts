@@ -4,13 +4,13 @@ import { durationFlag, switchFlag } from "../../../base/flags/flag-spec.js";
 import { escapeControls } from "../../../base/text/printed-text.js";
 import { pause } from "../../../base/timers.js";
 import { GrpcCode, isClientError, TlsError } from "../../../client/errors.js";
+import { byCause, type Finding, findingsOf } from "../../../diagnosis/causes.js";
 import { endText, firstRenewalNotes, renewalAdvice } from "../../../diagnosis/certificate-problems.js";
 import { checklistAdvice } from "../../../diagnosis/checklist-advice.js";
 import type { Problem } from "../../../diagnosis/cluster-view.js";
 import { ClusterReader, type TopView } from "../../../diagnosis/load-cluster.js";
 import { automaticChanges } from "../../../diagnosis/membership.js";
 import { severityOf } from "../../../diagnosis/problem-codes.js";
-import { problemsOf } from "../../../diagnosis/problems.js";
 import { readCertificates } from "../../../tls/pem.js";
 import type { CommandContext, CommandSpec } from "../../command.js";
 import { badArguments, CliExit, CliFailure, cliError, ExitCode, failureText } from "../../failure.js";
@@ -79,11 +79,18 @@ It exits with status 1 if it has found a problem, and with 0 if it has only advi
       if (interrupted.aborted) throw new CliExit(ExitCode.Interrupted);
       throw error instanceof CliFailure ? error : cliError(failureText(error));
     });
-    const problems = found.problems.map(escaped);
-    const advice = [...firstRenewalNotes(found.members), ...checklistAdvice(found.members)].map(escaped);
+    const problems = found.problems.map((finding) => ({
+      ...printed(finding),
+      severity: severityOf([finding, ...finding.related]),
+      related: finding.related.map(printed),
+    }));
+    const advice = [...firstRenewalNotes(found.members), ...checklistAdvice(found.members)].map(printed);
     const changes = automaticChanges(found.members).map((change) => escapeControls(change));
     const rows = [
-      ...problems.map((problem) => [problem.text, problem.advice]),
+      ...problems.flatMap(({ text, advice, related }) => [
+        [text, advice],
+        ...related.map((one) => [`Also: ${one.text}`, one.advice]),
+      ]),
       ...changes.map((change) => [`Automatic change: ${change}`, ""]),
       ...advice.map((item) => [`For production: ${item.text}`, item.advice]),
     ];
@@ -117,7 +124,7 @@ function readerOf(session: Session): ClusterReader {
 async function diagnose(
   session: Session,
   signal: AbortSignal,
-): Promise<Pick<TopView, "members"> & { readonly problems: readonly Problem[] }> {
+): Promise<Pick<TopView, "members"> & { readonly problems: readonly Finding[] }> {
   const reader = readerOf(session);
   const probe = { timeoutMs: session.answerMs(measuredMs), signal };
   let first: TopView;
@@ -127,7 +134,7 @@ async function diagnose(
   } catch (error) {
     const problems = await waitingProblems(session, session.endpoints, probe);
     if (problems.length === 0) throw withExpiry(error, session);
-    return { problems, members: [] };
+    return { problems: byCause(problems), members: [] };
   }
   const answering = first.members.flatMap(({ status, urls }) => (status === undefined ? [] : urls));
   const all = [...session.endpoints, ...first.members.flatMap(({ urls }) => urls)];
@@ -135,7 +142,7 @@ async function diagnose(
   const [waiting] = await Promise.all([waitingProblems(session, others, probe), pause(measuredMs, signal)]);
   signal.throwIfAborted();
   const view = await reader.read(signal);
-  return { problems: [...waiting, ...problemsOf(view, waiting)], members: view.members };
+  return { problems: findingsOf(view, waiting), members: view.members };
 }
 
 /** Adds to `error` that a certificate has expired, if one has, and how to renew it. */
@@ -154,10 +161,10 @@ function withExpiry(error: unknown, { tls }: Session): unknown {
   return new CliFailure(exitCode, [said, ...reasons, renewalAdvice].join(". "));
 }
 
-function escaped({ code, members, text, advice }: Problem) {
+function printed({ code, members, text, advice }: Problem) {
   return {
     code,
-    severity: severityOf(code),
+    severity: severityOf([{ code }]),
     members,
     text: escapeControls(text),
     advice: escapeControls(advice),
