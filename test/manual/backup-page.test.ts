@@ -124,7 +124,11 @@ test("the page restores a snapshot, restores a prefix, and recovers a point in t
   await archived(`--to-revision ${mistake.header!.revision}`);
 
   examples.set("2026-12-19T18:04:05Z", time);
-  expect(await type(commandsOf(page, "Restore a prefix"))).toContain("create app/config");
+  examples.set("s3://backups/quorate --backup-identity-file backup-key.txt", inDirectory("backups"));
+  const recipe = commandsOf("recover/undo.md", "Restore a prefix")
+    .filter(({ text }) => text.startsWith("quorate"))
+    .map(({ machine, text }) => ({ machine, text: `bin/${text} --endpoints=http://10.0.0.1:2379` }));
+  expect(await type(recipe)).toContain("create app/config");
   expect((await client.kv.get("app/config")).kvs[0]?.value.toString()).toBe("only in the log");
   await client.kv.delete("app/config");
   await restore("Point-in-time recovery");

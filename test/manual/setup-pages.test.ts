@@ -1,5 +1,6 @@
 /**
- * Types "Set it up" and "Restore a prefix" of docs/operate/systemd.md and docs/operate/compose.md without packages, SSH, systemd or Docker.
+ * Types "Set it up" of docs/operate/systemd.md and docs/operate/compose.md, and "Restore a prefix" of docs/recover/undo.md, without packages,
+ * SSH, systemd or Docker.
  * test/packaging/long/production.check.ts and days.check.ts beside it type the whole pages with them.
  */
 import { readFileSync } from "node:fs";
@@ -76,16 +77,11 @@ test("the lines for systemd give an application its first write, and the admin a
   const revision = /"Revision" : (\d+)/.exec(await asAdmin("quorate get app/greeting -w fields"))![1];
   const archived = `quorate export app/ --from ${bucket.url}/quorate --backup-identity-file backup-key.txt --rev ${revision}`;
   await expect.poll(() => asAdmin(`${archived} || true`), { interval: 2_000 }).toContain("hello");
-  const [systemd, compose, kubernetes] = ["systemd.md", "compose.md", "kubernetes.md"].map((page) =>
-    commandsOf(`operate/${page}`)
-      .flatMap(({ text }) => (text.includes("app.jsonl") ? [text] : []))
-      .join("\n")
-      .replace(/s3:\/\/\S+/, `${bucket.url}/quorate`)
-      .replace(/--to-time \S+/, `--to-revision ${revision}`),
+  const [save, ...imports] = commandsOf("recover/undo.md", "Restore a prefix").map(({ text }) =>
+    text.replace(/s3:\/\/\S+/, `${bucket.url}/quorate`).replace(/--to-time \S+/, `--to-revision ${revision}`),
   );
-  expect(compose).toBe(systemd);
-  const inPod = `kubectl() { shift 4; "$@"; }; cp backup-key.txt key.txt; ${kubernetes}`;
-  for (const recipe of [systemd, inPod]) {
+  for (const lines of [imports.slice(0, 2), imports.slice(2)]) {
+    const recipe = ['kubectl() { shift 4; "$@"; }', save, ...lines].join("\n");
     const output = await asAdmin(`quorate del app/ --prefix; ${recipe}; quorate get app/greeting`);
     expect(output).toMatch(/create app\/greeting\n.*\n1 created.*\napp\/greeting\nhello/);
   }
