@@ -15,5 +15,5 @@ export function wayBack(printed: string, options: RunOptions = {}) {
   const words = /^To undo this: quorate (.*)$/m.exec(printed)![1]!.split(" ");
   // The default could reach another cluster on this host.
   expect(`${words} ${options.environment?.ETCDCTL_ENDPOINTS ?? ""}`).toMatch(/127\.0\.0\.1:\d+/);
-  return run([...words, "--command-timeout=60s"], { program: "quorate", ...options });
+  return run(["--command-timeout=60s", ...words], { program: "quorate", ...options });
 }
