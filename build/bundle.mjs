@@ -84,6 +84,12 @@ async function bundleCommands() {
     // The script can load the bundled server only with `require`.
     supported: { "dynamic-import": false },
   });
+  await build({
+    ...common,
+    entryPoints: ["src/cli/local-cluster/stop-with-parent.ts"],
+    outdir,
+    format: "esm",
+  });
   copyFileSync(join(root, "src/cli/setup/apply/agent.sh"), join(outdir, "agent.sh"));
 }
 

@@ -8,6 +8,14 @@ import { globalFlags } from "./global-flags.js";
 
 const nameWidthMin = 11;
 
+/** The commands that a team uses, by task. With their summaries, they fit a terminal of 80 columns and 24 lines. */
+const everyday: Readonly<Record<string, readonly string[]>> = {
+  "Start a cluster": ["dev", "setup"],
+  "Read and write keys": ["get", "put", "del", "watch"],
+  "Find out what is wrong": ["why", "top", "clients"],
+  "Undo a mistake": ["history", "undo", "backup"],
+};
+
 /** Returns the usage text with subcommands and flags. It is also printed after an error in the flags. */
 export function usageText(path: CommandPath): string {
   const { spec } = path;
@@ -33,10 +41,21 @@ export function usageText(path: CommandPath): string {
   return `${text}\n`;
 }
 
-export function helpText(path: CommandPath): string {
+/** `listsAll`: false for the first screen of `quorate`. The programs with etcd's names always list all their commands. */
+export function helpText(path: CommandPath, { listsAll = false } = {}): string {
+  if (path.names.join() === "quorate" && !listsAll) return firstScreen(path.spec.children ?? []);
   const about = (path.spec.description ?? path.entry?.summary ?? "").trimEnd();
   const options = `Use "${path.names[0]} options" for a list of global command-line options (applies to all commands).`;
   return `${about}\n\n${usageText(path)}${options}\n`;
+}
+
+function firstScreen(commands: readonly CommandEntry[]): string {
+  const tasks = Object.entries(everyday).map(([task, names]) => {
+    const entries = names.flatMap((name) => commands.filter((entry) => entry.name === name));
+    return [task, ...entries.map(({ name, summary }) => `  ${name.padEnd(8)} ${summary}`)].join("\n");
+  });
+  const more = `"quorate help COMMAND" explains a command. "quorate help --all" lists all ${commands.length}.`;
+  return `${["Usage: quorate COMMAND [flags]", ...tasks, more].join("\n\n")}\n`;
 }
 
 function childrenText(children: readonly CommandEntry[], grouped: boolean): string {

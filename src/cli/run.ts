@@ -36,6 +36,8 @@ export async function runCli(argv: readonly string[], host: CliHost): Promise<Ex
     return ExitCode.Error;
   }
   const wantsHelp = path.entry?.rawArguments !== true && parsed.flags.bool(helpFlagName);
+  if (path.entry === undefined && host.program === "quorate" && parsed.flags.bool("version"))
+    return runCli(["version"], host);
   if (wantsHelp || path.spec.run === undefined) {
     const { helpText } = await import("./help.js");
     host.out(helpText(path));

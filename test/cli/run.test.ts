@@ -92,6 +92,29 @@ describe("help", () => {
     expect(text).toContain('\nUse "etcdctl [command] --help" for more information about a command.\n');
   });
 
+  test("of quorate fits one screen with the dozen everyday commands, and --all has the rest", async () => {
+    const printed = async (...argv: string[]) => String((await run(argv, { program: "quorate" })).out);
+    const commandsIn = (text: string) => text.match(/(?<=^ {2})[a-z-]+(?= {2,}| [A-Z])/gm);
+    const text = await printed("--help");
+    expect([await printed(), await printed("help")]).toEqual([text, text]);
+    expect(commandsIn(text)?.join(" ")).toBe(
+      "dev setup get put del watch why top clients history undo backup",
+    );
+    // The last line is the prompt's.
+    expect(text.split("\n").length).toBeLessThanOrEqual(24);
+    expect(text.split("\n").filter((line) => line.length > 80)).toEqual([]);
+    const count = Number(/"quorate help --all" lists all (\d+)/.exec(text)![1]);
+    expect(commandsIn(await printed("help", "--all"))).toHaveLength(count);
+  });
+
+  test("--version is the command version, and unknown to etcdctl, as in etcd", async () => {
+    const [flag, command] = await Promise.all(
+      ["--version", "version"].map((word) => run([word], { program: "quorate" })),
+    );
+    expect(flag).toEqual(command);
+    expect((await run(["--version"])).error).toContain("unknown flag: --version");
+  });
+
   test("of a command has its usage and flags, but not the global flags", async () => {
     const [help, flag] = await Promise.all([
       run(["help", "endpoint", "health"]),

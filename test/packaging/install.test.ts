@@ -1,7 +1,9 @@
 /** quorate as people install it: from a packed file and from a git URL, each into a project outside the checkout. */
 import { cpSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { beforeAll, describe, expect, test } from "vitest";
+import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { freePortRow } from "../support/network/ports.js";
+import { TestProcess } from "../support/processes/child-process.js";
 import { ProcessCluster } from "../support/processes/process-cluster.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
 import { copySources } from "../support/project-files.mjs";
@@ -84,6 +86,19 @@ describe.each(cases([packedWay], [gitWay]))("installed from $way", ({ way, sourc
     expect(await succeed(project, "node", "program.js", endpoint)).toBe(
       "true made-by-program=yes 10.0.0.7:80",
     );
+  });
+
+  test("`quorate dev` runs three members with the dashboard, its commands work, and Ctrl-C stops it", async () => {
+    const port = await freePortRow(6);
+    const dev = new TestProcess(installed(".bin/quorate"), ["dev", `--port=${port}`], { cwd: project });
+    onTestFinished(async () => void (await dev.kill()));
+    const put = await dev.stdout.waitFor("a command to try", (line) => line.includes("put greeting"));
+    expect(put).toMatch(/^ {2}node_modules\/quorate\/bin\/quorate /);
+    expect(await succeed(project, "sh", "-c", `${put} --command-timeout=1m --dial-timeout=1m`)).toBe("OK");
+    expect((await fetch(`http://127.0.0.1:${port}/dashboard/`)).status).toBe(200);
+    expect(existsSync(join(project, `data/port-${port}/m3.etcd`))).toBe(true);
+    dev.signal("SIGINT");
+    expect(await dev.exited).toMatchObject({ code: 0 });
   });
 
   test("`quorate server` is the server and knows its commit, and etcdctl and etcdutl are in bin/", async () => {

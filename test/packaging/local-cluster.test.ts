@@ -17,7 +17,8 @@ let started: readonly number[] = [];
 const directory = tempDirForEachTest("start");
 beforeEach(() => {
   copyFileSync(join(repositoryRoot, "package.json"), join(directory.path, "package.json"));
-  for (const name of ["build", "dist"]) symlinkSync(join(repositoryRoot, name), join(directory.path, name));
+  for (const name of ["bin", "build", "dist"])
+    symlinkSync(join(repositoryRoot, name), join(directory.path, name));
 });
 
 afterEach(async () => {

@@ -13,14 +13,14 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { gunzipSync } from "node:zlib";
-import { beforeAll, describe, expect, test } from "vitest";
+import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 // @ts-expect-error: a program of the build, without types.
 import { debianVersion } from "../../packaging/debian.mjs";
 // @ts-expect-error: a program of the build, without types.
 import { gzip, setModes, tar } from "../../packaging/tar.mjs";
 import { quorateRelease } from "../../src/base/etcd/release.js";
 import { httpGet } from "../support/clients/http-get.js";
-import { freePorts } from "../support/network/ports.js";
+import { freePortRow, freePorts } from "../support/network/ports.js";
 import { type ProcessExit, runToEnd, TestProcess } from "../support/processes/child-process.js";
 import { findProgram, repositoryRoot } from "../support/processes/server-binary.js";
 import { tempDirForAllTests } from "../support/vitest/fixtures.js";
@@ -45,6 +45,16 @@ async function runIn(root: string, command: readonly string[], env = {}): Promis
   const { code, stdout, stderr } = await runToEnd("unshare", inRoot(root, command), { env });
   if (code !== 0) throw new Error(`${command.join(" ")} failed:\n${stdout}\n${stderr}`);
   return stdout;
+}
+
+/** Runs `quorate dev` in another root until its members are ready. Returns the first command that it suggests. */
+async function suggestedByDev(root: string, program: string): Promise<string> {
+  const dev = new TestProcess("unshare", inRoot(root, [program, "dev", `--port=${await freePortRow(6)}`]));
+  onTestFinished(async () => void (await dev.kill()));
+  const command = await dev.stdout.waitFor("a command to try", (line) => line.includes("put greeting"));
+  dev.signal("SIGINT");
+  expect(await dev.exited).toMatchObject({ code: 0 });
+  return command.trim();
 }
 
 interface Started {
@@ -178,6 +188,7 @@ else {
       // Hashes of passwords come from the second native module.
       expect(await etcdctl("user", "add", "root:secret")).toBe("User root created");
       expect(await member.stop()).toEqual({ code: null, signal: "SIGTERM" });
+      expect(await suggestedByDev(small, `${bin}/quorate`)).toContain("/bin/quorate --endpoints");
       for (const file of [
         "quorate.service",
         "licences/libatomic1/copyright",
@@ -211,6 +222,8 @@ else {
       );
       for (const name of ["etcd", "etcdctl", "etcdutl"])
         expect(existsSync(join(root, "usr/bin", name))).toBe(false);
+
+      expect(await suggestedByDev(root, "quorate")).toMatch(/^quorate --endpoints/);
 
       const retention = (): string | undefined => serviceIn(root)[1].ETCD_AUTO_COMPACTION_RETENTION;
       // The member may join a cluster that keeps its history.

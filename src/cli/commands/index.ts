@@ -1,6 +1,6 @@
 /** All commands by name. Each is loaded only when needed. */
 
-import { durationFlag, type FlagSpec } from "../../base/flags/flag-spec.js";
+import { durationFlag, type FlagSpec, switchFlag } from "../../base/flags/flag-spec.js";
 import type { CommandEntry, CommandSpec } from "../command.js";
 import { globalFlags } from "../global-flags.js";
 import type { ProgramName } from "../host.js";
@@ -105,7 +105,7 @@ const groups: Readonly<Record<string, readonly CommandEntry[]>> = {
   "Cluster maintenance commands": [
     {
       name: "setup",
-      summary: "Writes the certificates and settings of a production cluster and its applications",
+      summary: "Prepares and installs a production cluster, with TLS and logins",
       programs: ["quorate"],
       load: async () => (await import("./cluster/setup.js")).setupCommand,
     },
@@ -277,6 +277,12 @@ const groups: Readonly<Record<string, readonly CommandEntry[]>> = {
       load: async () => (await import("./keys/make-mirror.js")).makeMirrorCommand,
     },
     {
+      name: "dev",
+      summary: "Runs three members on this host, for experiments and development",
+      programs: ["quorate"],
+      load: async () => (await import("./dev.js")).devCommand,
+    },
+    {
       name: "server",
       summary: "Runs a cluster member with etcd's flags",
       programs: ["quorate"],
@@ -322,6 +328,7 @@ export function rootCommand(program: ProgramName): CommandSpec {
   return {
     use: program,
     description: descriptions[program],
+    flags: program === "quorate" ? [switchFlag("version", "print the version")] : [],
     sharedFlags: program === "etcdutl" ? [...globalFlags, lockTimeoutFlag] : globalFlags,
     children: Object.entries(groups).flatMap(([group, entries]) =>
       entries

@@ -1,5 +1,5 @@
 /**
- * `npm start`: runs three members as three processes on this machine, for experiments. Their data is in data/, and the
+ * `quorate dev` and `npm start`: runs three members as three processes on this machine, for experiments. Their data is in data/, and the
  * next start uses it again. The members end with this process, and this process ends with npm, however they ended. Only after
  * `nohup npm start &` it continues when the terminal closes, although npm ends then.
  *
@@ -12,30 +12,39 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdirSync } from "node:fs";
 import { createServer } from "node:net";
-import { dirname, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { isatty } from "node:tty";
-import { fileURLToPath } from "node:url";
+import { pathToFileURL } from "node:url";
 import { quorateRelease } from "../../base/etcd/release.js";
 import { setInterval, setTimeout } from "../../base/timers.js";
+import { cliError } from "../failure.js";
 import {
   aloneText,
   busyText,
   endText,
   type LocalMember,
-  type LocalOptions,
   lateText,
   localMembers,
   memberArguments,
   memberLine,
-  parseLocalOptions,
   readyText,
   startText,
 } from "./local-members.js";
 import { MemberLog } from "./member-log.js";
+import { memberProgram, typedProgram } from "./programs.js";
 
-const launcher = fileURLToPath(new URL("../../../bin/etcd", import.meta.url));
-const stopWithParent = new URL("./stop-with-parent.js", import.meta.url);
+interface LocalOptions {
+  /** The first of six ports in a row; undefined for the default ports. */
+  readonly firstPort: number | undefined;
+  /** The process id of npm; undefined if npm does not start the cluster. */
+  readonly parentId: number | undefined;
+  /** True: the logs of the members are also printed. */
+  readonly verbose: boolean;
+  readonly print: (text: string) => void;
+}
+
+const stopWithParent = pathToFileURL(join(dirname(import.meta.filename), "stop-with-parent.js"));
 
 const restartDelayMs = 3_000;
 const shortLifeMs = 5_000;
@@ -59,7 +68,7 @@ class LocalCluster {
 
   constructor(
     private readonly members: readonly LocalMember[],
-    private readonly options: Pick<LocalOptions, "verbose">,
+    private readonly options: Pick<LocalOptions, "verbose" | "print">,
   ) {
     mkdirSync(dirname(members[0]!.logFile), { recursive: true });
     this.logs = new Map(members.map((member) => [member, new MemberLog(member.logFile)]));
@@ -71,7 +80,7 @@ class LocalCluster {
       if (this.hasTerminal) this.stop(0);
       else this.survivesParent = true;
     });
-    process.stdout.write(startText(quorateRelease(), this.members));
+    this.options.print(startText(quorateRelease(), this.members));
     for (const member of this.members) this.startMember(member);
     setTimeout(() => this.nameLate(), patienceMs).unref();
   }
@@ -79,13 +88,13 @@ class LocalCluster {
   private nameLate(): void {
     if (this.announced || this.stopping) return;
     const late = this.members.filter((member) => !this.readyMembers.has(member));
-    for (const member of late) process.stdout.write(lateText(member, this.logs.get(member)!.lastLines));
+    for (const member of late) this.options.print(lateText(member, this.logs.get(member)!.lastLines));
   }
 
   private startMember(member: LocalMember): void {
     const startedMs = performance.now();
     // `detached` starts a new process group. Ctrl-C then reaches only this process, which sends each member one signal.
-    const child = spawn(launcher, memberArguments(member, this.members), {
+    const child = spawn(memberProgram, memberArguments(member, this.members), {
       detached: true,
       env: { ...process.env, NODE_OPTIONS: `--import=${stopWithParent} ${process.env.NODE_OPTIONS ?? ""}` },
       stdio: ["ignore", "ignore", "pipe", "ipc"],
@@ -101,16 +110,16 @@ class LocalCluster {
 
   private onLine(member: LocalMember, line: string): void {
     this.logs.get(member)!.add(line);
-    if (this.options.verbose) process.stdout.write(memberLine(member, line));
+    if (this.options.verbose) this.options.print(memberLine(member, line));
     if (!line.includes("ready to serve client requests")) return;
     if (this.announced) {
-      process.stdout.write(`${member.name} is ready again\n`);
+      this.options.print(`${member.name} is ready again\n`);
       return;
     }
     this.readyMembers.add(member);
     if (this.readyMembers.size < this.members.length) return;
     this.announced = true;
-    process.stdout.write(readyText(this.members));
+    this.options.print(readyText(this.members, typedProgram()));
   }
 
   private onExit(member: LocalMember, how: string, livedMs: number): void {
@@ -121,7 +130,7 @@ class LocalCluster {
     const isHopeless = !this.announced || livedMs < shortLifeMs;
     const next = isHopeless ? "stopping the others" : `starting it again in ${restartDelayMs / 1_000} s`;
     const { lastLines } = this.logs.get(member)!;
-    process.stdout.write(endText(member, { how, next, lastLines }));
+    this.options.print(endText(member, { how, next, lastLines }));
     if (isHopeless) {
       this.stop(1);
       return;
@@ -136,7 +145,7 @@ class LocalCluster {
     const checks = setInterval(() => {
       if (process.ppid === parentId) return;
       clearInterval(checks);
-      if (this.survivesParent) process.stdout.write(aloneText(process.pid));
+      if (this.survivesParent) this.options.print(aloneText(process.pid));
       else this.stop(0);
     }, parentCheckMs).unref();
   }
@@ -167,25 +176,14 @@ async function findBusyPort(ports: readonly number[]): Promise<number | undefine
   return undefined;
 }
 
-async function main({ firstPort, parentId, verbose }: LocalOptions): Promise<void> {
+/** Resolves when the members have been spawned. The process exits when they have stopped. Errors: CliFailure. */
+export async function runLocalCluster({ firstPort, parentId, ...options }: LocalOptions): Promise<void> {
   // Npm ended during the build.
   if (parentId !== undefined && process.ppid !== parentId) return;
   const members = localMembers(resolve("data"), firstPort);
   const busyPort = await findBusyPort(members.flatMap(({ ports }) => ports));
-  if (busyPort !== undefined) {
-    process.stderr.write(busyText(busyPort));
-    process.exitCode = 1;
-    return;
-  }
-  const cluster = new LocalCluster(members, { verbose });
+  if (busyPort !== undefined) throw cliError(busyText(busyPort, typedProgram()));
+  const cluster = new LocalCluster(members, options);
   if (parentId !== undefined) cluster.stopWithout(parentId);
   cluster.start();
-}
-
-try {
-  await main(parseLocalOptions(process.argv.slice(2)));
-} catch (error) {
-  if (!(error instanceof RangeError)) throw error;
-  process.stderr.write(`${error.message}\n`);
-  process.exitCode = 1;
 }

@@ -1,9 +1,11 @@
 /** The members of the local cluster: names, addresses, flags, and the text that is printed about them. */
 import { join, relative } from "node:path";
+import { shell } from "../../base/text/printed-text.js";
 
 /** The ports for clients. The port for other members is always the next one. */
 const defaultPorts = [2379, 22379, 32379] as const;
-const highestPort = 65_535;
+/** The last of the six ports is then 65535. */
+export const firstPortMax = 65_530;
 
 export interface LocalMember {
   readonly name: string;
@@ -12,36 +14,6 @@ export interface LocalMember {
   readonly peerUrl: string;
   readonly dataDir: string;
   readonly logFile: string;
-}
-
-/** The command line of `npm start`. */
-export interface LocalOptions {
-  /** The first of six ports in a row; undefined for the default ports. */
-  readonly firstPort: number | undefined;
-  /** The process id of npm; undefined if npm does not start the cluster. */
-  readonly parentId: number | undefined;
-  /** True: the logs of the members are also printed. */
-  readonly verbose: boolean;
-}
-
-/** Throws a RangeError with the text for the user if `args` are wrong. */
-export function parseLocalOptions(args: readonly string[]): LocalOptions {
-  const highestFirst = highestPort - 2 * defaultPorts.length + 1;
-  let firstPort: number | undefined;
-  let parentId: number | undefined;
-  let verbose = false;
-  for (const arg of args) {
-    const [, name, digits] = /^--(port|parent)=(\d+)$/.exec(arg) ?? [];
-    const value = Number(digits);
-    if (name === "parent") parentId = value;
-    else if (name === "port" && value >= 1 && value <= highestFirst) firstPort = value;
-    else if (arg === "--verbose") verbose = true;
-    else
-      throw new RangeError(
-        `Wrong argument: ${arg}. The options are --verbose, and --port=N with N from 1 to ${highestFirst}.`,
-      );
-  }
-  return { firstPort, parentId, verbose };
 }
 
 /**
@@ -87,8 +59,8 @@ export function startText(release: string, members: readonly LocalMember[]): str
   return `quorate ${release} starts ${members.length} members on this machine …\n`;
 }
 
-/** Printed once, when all members are ready. */
-export function readyText(members: readonly LocalMember[]): string {
+/** Printed once, when all members are ready. `program`: how the user calls `quorate`. */
+export function readyText(members: readonly LocalMember[], program: string): string {
   const endpoints = members.map(({ clientUrl }) => clientUrl.replace("http://", "")).join(",");
   return [
     "",
@@ -99,8 +71,8 @@ export function readyText(members: readonly LocalMember[]): string {
     "  Stop       Ctrl-C; data/ keeps what was written",
     "",
     "Try, in another terminal:",
-    `  bin/quorate --endpoints=${endpoints} put greeting hello`,
-    `  bin/quorate --endpoints=${endpoints} top`,
+    shell`  ${program} --endpoints=${endpoints} put greeting hello`,
+    shell`  ${program} --endpoints=${endpoints} top`,
     "",
     "",
   ].join("\n");
@@ -138,11 +110,10 @@ function shownLog({ logFile }: LocalMember): string {
   return relative("", logFile);
 }
 
-/** Printed if a port is in use. The cluster does not start then. */
-export function busyText(port: number): string {
+/** The error if a port is in use. `program`: how the user calls `quorate`. */
+export function busyText(port: number, program: string): string {
   return [
     `127.0.0.1:${port} is in use by another program (an etcd, or a cluster started before?).`,
-    "Stop it, or use six other ports: npm start -- --port=12379",
-    "",
+    shell`Stop it, or use six other ports: ${program} dev --port=12379`,
   ].join("\n");
 }
