@@ -2,7 +2,7 @@
 
 import { durationFlag, textFlag, uintFlag } from "../../base/flags/flag-spec.js";
 import { silentLogger } from "../../base/logger.js";
-import { parseTime } from "../../base/text/parse-time.js";
+import { parseTime, timeExamples } from "../../base/text/parse-time.js";
 import { BackupsDefinition } from "../../gen/quorate.js";
 import type { Member } from "../../member/contract.js";
 import { generatedHeader } from "../../net/api/header.js";
@@ -73,9 +73,14 @@ export const archives: Extension = {
     };
     if (options.ageMsMax < 0) throw new ConfigError("--backup-max-age must not be negative");
     const ignoredUntil = values.text("backup-ignore-restores-until");
-    const ignoredUntilMs = ignoredUntil === "" ? 0 : parseTime(ignoredUntil);
+    const ignoredUntilMs = ignoredUntil === "" ? 0 : parseTime(ignoredUntil, Date.now());
     if (ignoredUntilMs === undefined)
-      throw new ConfigError("--backup-ignore-restores-until takes a time like 2026-12-19T18:04:05Z");
+      throw new ConfigError(`--backup-ignore-restores-until takes a time like ${timeExamples}`);
+    if (ignoredUntil.endsWith(" ago"))
+      values.advise("a relative time moves with each start, and would then also ignore later restores", {
+        flag: "--backup-ignore-restores-until",
+        time: new Date(ignoredUntilMs).toISOString(),
+      });
     return async (context): Promise<ExtensionInstance> => {
       let backups: Backups | undefined;
       const methods: ExtensionInstance["methods"] = ({ member }) => [checkMethod(member, () => backups)];

@@ -22,6 +22,7 @@ const program = join(import.meta.dirname, "../../../bin/quorate");
 test.each([
   [[], "needs one prefix"],
   [["a/", "--to-time=2026-12-19T18:04:05Z"], "--to-time needs --from"],
+  [["a/", "--to-time=10m ago"], "--to-time needs --from"],
   [["a/", "--from="], "--from is empty"],
   [["a/", "--from=b", "--rev=1", "--to-revision=2"], "exclude each other"],
   [["a/", `--output=${directory}`], "is not a regular file"],

@@ -228,6 +228,7 @@ describe("quorate audit", () => {
     expect(await found("b")).toBe(0);
     expect(await found("b", "--all")).toBe(3);
     expect(await found("--since", "1h")).toBe(lines.filter(({ error }) => error === undefined).length + 1);
+    expect(await found("--since", "1h ago")).toBe(await found("--since", "1h"));
     expect(await found("--since", "2100-01-01")).toBe(0);
     const [json] = (await audit("--audit-log", path, "app/a", "-w", "json")).found;
     expect(JSON.parse(json!)).toEqual(lines.find(({ revision }) => revision === 2));

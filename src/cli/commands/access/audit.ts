@@ -5,9 +5,9 @@ import { bytesToLatin1 } from "../../../base/bytes.js";
 import { keyAlone, prefixRange } from "../../../base/collections/key-interval.js";
 import { fileErrorText } from "../../../base/file-error.js";
 import { listFlag, switchFlag, textFlag } from "../../../base/flags/flag-spec.js";
-import { parseDurationMs } from "../../../base/go/values.js";
 import { rotatedFiles, stampOf } from "../../../base/rotated-files.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
+import { parseSince } from "../../../base/text/parse-time.js";
 import type { AuditLine, KeysText, KeyText } from "../../../extensions/audit/line.js";
 import { type AuditQuery, AuditSearch } from "../../../extensions/audit/search.js";
 import type { CommandContext, CommandSpec } from "../../command.js";
@@ -59,16 +59,13 @@ function queryOf({
   };
 }
 
-/** Reads "1h30m" or a time such as "2026-01-02T15:04:05Z". */
+/** Also reads a date such as "2026-01-02". */
 function readSince(text: string): number {
   if (text === "") return 0;
-  const timeMs = Date.parse(text);
-  if (!Number.isNaN(timeMs)) return timeMs;
-  try {
-    return Date.now() - parseDurationMs(text);
-  } catch {
+  const timeMs = parseSince(text, Date.now()) ?? Date.parse(text);
+  if (Number.isNaN(timeMs))
     throw badArguments(`--since: ${JSON.stringify(text)} is neither a time nor a duration`);
-  }
+  return timeMs;
 }
 
 async function* found(texts: AsyncIterable<string>, search: AuditSearch): AsyncGenerator<AuditLine> {

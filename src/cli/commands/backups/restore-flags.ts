@@ -2,7 +2,7 @@
 
 import { intFlag, switchFlag, textFlag } from "../../../base/flags/flag-spec.js";
 import type { FlagValues } from "../../../base/flags/flag-values.js";
-import { parseTime } from "../../../base/text/parse-time.js";
+import { parseTime, timeExamples } from "../../../base/text/parse-time.js";
 import type { RestoreTarget } from "../../../extensions/backups/candidates.js";
 import { badArguments } from "../../failure.js";
 
@@ -11,7 +11,7 @@ export const backupAgeMsMax = 3_600_000;
 
 export const targetFlags = [
   intFlag("to-revision", "restore the state before the next revision"),
-  textFlag("to-time", "point-in-time recovery: restore the state at this time, such as 2026-12-19T18:04:05Z"),
+  textFlag("to-time", `point-in-time recovery: restore the state at this time, such as ${timeExamples}`),
 ];
 
 export const restoreFlags = [
@@ -47,8 +47,8 @@ export function targetOf(flags: FlagValues): RestoreTarget {
     return { kind: "revision", revision };
   }
   if (time === "") return { kind: "newest" };
-  const timeMs = parseTime(time);
+  const timeMs = parseTime(time, Date.now());
   if (timeMs === undefined)
-    throw badArguments(`--to-time ${JSON.stringify(time)} is not a time like 2026-12-19T18:04:05Z`);
+    throw badArguments(`--to-time ${JSON.stringify(time)} is not a time like ${timeExamples}`);
   return { kind: "time", timeMs };
 }
