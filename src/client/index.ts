@@ -70,6 +70,8 @@ export type {
   LimitSetResponse,
   LimitUse,
   MemberLoadResponse,
+  RevisionMark,
+  RevisionTimesResponse,
   SlowRequest,
   SlowRequestsResponse,
   UsageLimit,

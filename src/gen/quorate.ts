@@ -158,6 +158,26 @@ export interface AuditSearchResponse {
   unclear: bigint;
 }
 
+export interface RevisionTimesRequest {
+}
+
+export interface RevisionTimesResponse {
+  header:
+    | ResponseHeader
+    | undefined;
+  /** Oldest first. Older marks cover more time. */
+  marks: RevisionMark[];
+}
+
+/** The age of the revisions after the mark before, up to `revision`. */
+export interface RevisionMark {
+  revision: bigint;
+  /** They were written at least this long ago. */
+  ageMsMin: bigint;
+  /** They were written at most this long ago. Only the member that led a primary at that time knows it. */
+  ageMsMax?: bigint | undefined;
+}
+
 export interface SlowRequestsRequest {
 }
 
@@ -1871,6 +1891,175 @@ export const AuditSearchResponse: MessageFns<AuditSearchResponse> = {
             }
 
             message.unclear = reader.uint64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseRevisionTimesRequest(): RevisionTimesRequest {
+  return {};
+}
+
+export const RevisionTimesRequest: MessageFns<RevisionTimesRequest> = {
+  encode(_: RevisionTimesRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RevisionTimesRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRevisionTimesRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseRevisionTimesResponse(): RevisionTimesResponse {
+  return { header: undefined, marks: [] };
+}
+
+export const RevisionTimesResponse: MessageFns<RevisionTimesResponse> = {
+  encode(message: RevisionTimesResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.header !== undefined) {
+      ResponseHeader.encode(message.header, writer.uint32(10).fork()).join();
+    }
+    for (const v of message.marks) {
+      RevisionMark.encode(v!, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RevisionTimesResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRevisionTimesResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.header = ResponseHeader.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.marks.push(RevisionMark.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseRevisionMark(): RevisionMark {
+  return { revision: 0n, ageMsMin: 0n, ageMsMax: undefined };
+}
+
+export const RevisionMark: MessageFns<RevisionMark> = {
+  encode(message: RevisionMark, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.revision !== 0n) {
+      if (BigInt.asIntN(64, message.revision) !== message.revision) {
+        throw new globalThis.Error("value provided for field message.revision of type int64 too large");
+      }
+      writer.uint32(8).int64(message.revision);
+    }
+    if (message.ageMsMin !== 0n) {
+      if (BigInt.asUintN(64, message.ageMsMin) !== message.ageMsMin) {
+        throw new globalThis.Error("value provided for field message.ageMsMin of type uint64 too large");
+      }
+      writer.uint32(16).uint64(message.ageMsMin);
+    }
+    if (message.ageMsMax !== undefined) {
+      if (BigInt.asUintN(64, message.ageMsMax) !== message.ageMsMax) {
+        throw new globalThis.Error("value provided for field message.ageMsMax of type uint64 too large");
+      }
+      writer.uint32(24).uint64(message.ageMsMax);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RevisionMark {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRevisionMark();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.revision = reader.int64() as bigint;
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.ageMsMin = reader.uint64() as bigint;
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.ageMsMax = reader.uint64() as bigint;
             continue;
           }
         }
@@ -7458,6 +7647,15 @@ export const RecordsDefinition = {
       requestType: SlowRequestsRequest as typeof SlowRequestsRequest,
       requestStream: false,
       responseType: SlowRequestsResponse as typeof SlowRequestsResponse,
+      responseStream: false,
+      options: {},
+    },
+    /** When revisions were written, as far as this member knows. */
+    revisionTimes: {
+      name: "RevisionTimes",
+      requestType: RevisionTimesRequest as typeof RevisionTimesRequest,
+      requestStream: false,
+      responseType: RevisionTimesResponse as typeof RevisionTimesResponse,
       responseStream: false,
       options: {},
     },

@@ -12,6 +12,7 @@ import { profiles } from "../extensions/profiles/extension.js";
 import { reboots } from "../extensions/reboots/extension.js";
 import { rootPassword } from "../extensions/root-password/extension.js";
 import { standby } from "../extensions/standby/extension.js";
+import { times } from "../extensions/times/extension.js";
 import { tracing } from "../extensions/tracing/extension.js";
 import type { Extension } from "./extension.js";
 
@@ -21,6 +22,7 @@ export const extensions: readonly Extension[] = [
   load,
   limits,
   keys,
+  times,
   archives,
   standby,
   rootPassword,

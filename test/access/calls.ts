@@ -214,6 +214,7 @@ export const samples: Readonly<Record<Exclude<MethodPath, PeerPath>, Sample>> = 
   "/quorate.v1.Limits/LimitList": { needs: "admin", request: {} },
   "/quorate.v1.Records/AuditSearch": { needs: "admin", request: {} },
   "/quorate.v1.Records/SlowRequests": { needs: "admin", request: {} },
+  "/quorate.v1.Records/RevisionTimes": { needs: "name", request: {} },
   "/quorate.v1.Backups/BackupCheck": { needs: "admin", request: {} },
   "/quorate.v1.Load/MemberLoad": { needs: "name", request: {} },
 

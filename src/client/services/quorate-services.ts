@@ -12,6 +12,7 @@ import {
   LoadDefinition,
   type MemberLoadResponse,
   RecordsDefinition,
+  type RevisionTimesResponse,
   type SlowRequestsResponse,
   type UsageLimit,
 } from "../../gen/quorate.js";
@@ -28,6 +29,7 @@ const methods = {
   load: clientMethod(LoadDefinition, "memberLoad", "read"),
   audit: clientMethod(RecordsDefinition, "auditSearch", "read"),
   slow: clientMethod(RecordsDefinition, "slowRequests", "read"),
+  times: clientMethod(RecordsDefinition, "revisionTimes", "read"),
 };
 
 /** The other fields of KeyListRequest in `proto/quorate.proto`. */
@@ -115,5 +117,10 @@ export class Records {
   /** The slowest requests of the last ten minutes. */
   slowRequests(options: EndpointCallOptions = {}): Promise<SlowRequestsResponse> {
     return this.connection.unary(methods.slow, {}, options);
+  }
+
+  /** Bounds for the ages of revisions. */
+  revisionTimes(options: EndpointCallOptions = {}): Promise<RevisionTimesResponse> {
+    return this.connection.unary(methods.times, {}, options);
   }
 }

@@ -22,6 +22,7 @@ export const unaryReads: ReadonlySet<MethodPath> = new Set([
   "/quorate.v1.Limits/LimitList",
   "/quorate.v1.Load/MemberLoad",
   "/quorate.v1.Records/AuditSearch",
+  "/quorate.v1.Records/RevisionTimes",
   "/quorate.v1.Records/SlowRequests",
   "/quorate.v1.Standby/StandbyConfirm",
   "/quorate.v1.Standby/StandbyStatus",

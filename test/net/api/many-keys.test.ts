@@ -110,7 +110,7 @@ const fewKeys =
   MemberAdd MemberRemove MemberUpdate MemberList MemberPromote MemberAddPlanned MemberReplace MemberRepair MemberScale MemberForce
   AuthEnable AuthDisable AuthStatus Authenticate UserAdd UserGet UserList UserDelete UserChangePassword UserGrantRole UserRevokeRole
   RoleAdd RoleGet RoleList RoleDelete RoleGrantPermission RoleRevokePermission TimelineCheck LimitSet LimitList AuditSearch SlowRequests
-  MemberLoad StandbyFollow StandbyHandOver StandbyStatus StandbyPromote StandbyBegin StandbyConfirm StandbyFence StandbyTokenUser
+  RevisionTimes MemberLoad StandbyFollow StandbyHandOver StandbyStatus StandbyPromote StandbyBegin StandbyConfirm StandbyFence StandbyTokenUser
   BackupCheck StandbyWait Check List Health/Watch v1.ServerReflection/ServerReflectionInfo v1alpha.ServerReflection/ServerReflectionInfo`.split(
     /\s+/,
   );

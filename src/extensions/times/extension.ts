@@ -1,0 +1,67 @@
+/** When revisions were written: `quorate history` and `compact --keep` ask each member (cli/history/revision-times.ts). */
+
+import { oneAtATime } from "../../base/async/one-at-a-time.js";
+import { RecordsDefinition, type RevisionMark } from "../../gen/quorate.js";
+import { generatedHeader } from "../../net/api/header.js";
+import { type ServiceMethod, unary } from "../../net/api/service.js";
+import type { Extension, MemberExtensionContext } from "../../server/extension.js";
+import { dataDirOf } from "../../server/flags/data-dir-flag.js";
+import { timeLimits } from "./limits.js";
+import type { Mark } from "./marks.js";
+import { TimeRecorder } from "./recorder.js";
+import { readTimes, writeTimes } from "./times-file.js";
+
+export const times: Extension = {
+  configure: (values) => () => {
+    const dataDir = dataDirOf(values);
+    let marks = (): readonly Mark[] => [];
+    return {
+      methods: (context) => [revisionTimes(context, () => marks())],
+      join: ({ member, clock, logger }) => {
+        const recorder = new TimeRecorder(readTimes(dataDir, logger), member, clock);
+        marks = () => recorder.current();
+        const save = oneAtATime(async () => {
+          const changed = recorder.toSave();
+          if (changed !== undefined) await writeTimes(dataDir, changed, logger);
+        });
+        const stopLooks = clock.every(timeLimits.lookMs, () => recorder.look());
+        const stopSaves = clock.every(timeLimits.saveMs, () => void save());
+        return {
+          ready: async () => recorder.look(),
+          close: () => {
+            stopLooks();
+            stopSaves();
+            recorder.look();
+            return save();
+          },
+        };
+      },
+    };
+  },
+};
+
+function revisionTimes(
+  { member, clock }: MemberExtensionContext,
+  marks: () => readonly Mark[],
+): ServiceMethod {
+  return unary(RecordsDefinition, "revisionTimes", {
+    json: ["revision-times"],
+    needs: { voter: false, caller: "name", permissions: "stored" },
+    effect: "read",
+    recheck: "never",
+    logged: "refusals",
+    handle: async () => {
+      const known = marks();
+      const nowMs = clock.monotonicMs();
+      return { header: generatedHeader(member), marks: known.map((mark) => wireMark(mark, nowMs)) };
+    },
+  });
+}
+
+function wireMark({ revision, earliestMs, latestMs }: Mark, nowMs: number): RevisionMark {
+  return {
+    revision: BigInt(revision),
+    ageMsMin: BigInt(Math.max(0, Math.floor(nowMs - latestMs))),
+    ageMsMax: earliestMs === undefined ? undefined : BigInt(Math.max(0, Math.ceil(nowMs - earliestMs))),
+  };
+}

@@ -1,0 +1,11 @@
+/** Bounds of the times of revisions, each with its reason. */
+export const timeLimits = {
+  /** Time between two looks at the revision, in ms: the best precision of a time. The looks share the timer of an idle process. */
+  lookMs: 1_000,
+  /** Marks that a member keeps: 90 kB in its file. Under constant writes, a time is then known to about 1 % of its age. */
+  marksMax: 2_000,
+  /** Time between two writes of the file, in ms. A crash loses the marks of this time. */
+  saveMs: 30_000,
+  /** A smaller step of the wall clock is ignored, in ms. */
+  clockStepMsMin: 100,
+} as const;
