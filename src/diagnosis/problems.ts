@@ -80,7 +80,7 @@ export function problemsOf(view: ClusterView, waiting: readonly Problem[] = []):
         code: "store_full",
         members: [],
         text: "The store is full: requests that add data are refused",
-        advice: "Delete keys and compact, or raise --quota-backend-bytes. What takes the space: quorate size",
+        advice: spaceAdvice,
         page: "space",
       });
   }
@@ -244,6 +244,9 @@ function limitCommand(kind: string, name: Uint8Array): string {
     : shell`quorate limit set ${kind} ${name} --requests N`;
 }
 
+const spaceAdvice =
+  "What takes the space: quorate size. If it is history, run quorate compact --keep 10m, or keep less. Otherwise delete keys and compact, or raise --quota-backend-bytes";
+
 function spaceProblems(members: readonly MemberView[], alarms: readonly Alarm[]): readonly Problem[] {
   const shares = members.map(({ status }) => (status?.quotaBytes ? status.usedBytes / status.quotaBytes : 0));
   const fullest = Math.max(0, ...shares);
@@ -253,8 +256,7 @@ function spaceProblems(members: readonly MemberView[], alarms: readonly Alarm[])
       code: "store_almost_full",
       members: [],
       text: `The store is ${Math.floor(100 * fullest)} % full`,
-      advice:
-        "Delete keys and compact, or raise --quota-backend-bytes. When it is full, it refuses new data. What takes the space: quorate size",
+      advice: `${spaceAdvice}. When it is full, it refuses new data`,
       page: "space",
     },
   ];

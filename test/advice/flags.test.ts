@@ -6,6 +6,7 @@ import { expect, test } from "vitest";
 import { problemText } from "../../src/cli/top/plain-table.js";
 import { findingsOf } from "../../src/diagnosis/causes.js";
 import type { MemberPace } from "../../src/diagnosis/cluster-view.js";
+import { startCluster } from "../../src/embedded/testing.js";
 import { writeTlsFiles } from "../support/certificates/certificates.js";
 import { advised, type, whyAt } from "../support/manual/advice.js";
 import { longTest } from "../support/vitest/long-test.js";
@@ -67,8 +68,9 @@ longTest("a store that fills up gets space from a higher quota, and from a compa
   const fill = () =>
     member.type(`put large/${randomBytes(4).toString("hex")} ${randomBytes(valueBytes / 2).toString("hex")}`);
   await expect.poll(() => fill().catch(String)).toContain("database space exceeded");
-  const full = await advised(member.why, "or raise --quota-backend-bytes. What takes");
-  expect(await type(full.command, member.url)).toContain("large/");
+  const full = await advised(member.why, "compact, or raise --quota-backend-bytes");
+  const size = await advised(full.text, "What takes the space");
+  expect(await type(size.command, member.url)).toContain("large/");
   const sizeInUse = async () =>
     Number(/"DBSizeInUse" : (\d+)/.exec(await member.type("endpoint status -w fields"))![1]);
   // The quota counts a write at once, and the status only after the next flush.
@@ -77,11 +79,28 @@ longTest("a store that fills up gets space from a higher quota, and from a compa
   await member.start(...withValues(full.flags, String(2 * usedBytes)));
   await member.put("raised");
   await member.start(`--quota-backend-bytes=${Math.round(usedBytes / 0.9)}`);
-  const nearly = await advised(member.why, "or raise --quota-backend-bytes. When it is full");
-  expect(await type(nearly.command, member.url)).toContain("large/");
+  await expect.poll(member.why).toMatch(/% full\n.*quorate size/);
   await member.type("del large/ --prefix");
   await member.type(`compact ${/"Revision" : (\d+)/.exec(await member.type("get any -w fields"))![1]}`);
   await expect.poll(member.why).toMatch(/^Auto-compaction is off/);
+});
+
+test("a store that history has filled accepts writes again, and keeps its last minutes", async () => {
+  await using cluster = await startCluster({
+    members: 1,
+    clock: "virtual",
+    flags: { quotaBackendBytes: 400_000 },
+  });
+  const { endpoint } = cluster.members[0]!;
+  const { kv } = cluster.client();
+  const put = () => kv.put("key", randomBytes(30_000));
+  for (let count = 0; count < 10; count++) await put();
+  await cluster.advance({ seconds: 602 });
+  const { header } = await put();
+  await expect.poll(() => put().catch(String)).toContain("database space exceeded");
+  await type((await advised(() => whyAt(endpoint), "If it is history, run")).command, endpoint);
+  await expect.poll(() => cluster.advance({ seconds: 1 }).then(put).catch(String)).toHaveProperty("header");
+  expect((await kv.get("key", { revision: header!.revision - 1n })).count).toBe(1n);
 });
 
 /** The measurements are made up, because a real load would take a core. The advice is typed at a real member. */

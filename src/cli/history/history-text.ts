@@ -2,25 +2,44 @@
 import { base64Text } from "../../base/bytes.js";
 import { hexId, printableName } from "../../base/go/format.js";
 import { bytesAsText, escapeControls } from "../../base/text/printed-text.js";
-import { timestampText } from "../../base/text/quantities.js";
 import { strictText } from "../../base/text/readable-text.js";
 import type { AuditLine } from "../../extensions/audit/line.js";
 import type { KeyValue } from "../../gen/kv.js";
 import type { KeyChange } from "./change-source.js";
+import { isRough, type RevisionTime, revisionTimeText } from "./revision-times.js";
 import { kindOf, type Summary } from "./summaries.js";
 
 /** When a revision was made, and by which call, as far as that is known. */
 export interface Origin {
   readonly revision: bigint;
   readonly timeMs: number | undefined;
+  /** What the members have noted. It counts if neither the source nor the audit log has the time. */
+  readonly noted: RevisionTime | undefined;
   readonly call: AuditLine | undefined;
 }
 
 const verbs = { create: "created", change: "changed", delete: "deleted" } as const;
 
-function timeText({ timeMs, call }: Origin): string | undefined {
+function timeOf({ timeMs, noted, call }: Origin): RevisionTime | undefined {
   const knownMs = call === undefined ? timeMs : Date.parse(call.time);
-  return knownMs === undefined ? undefined : timestampText(knownMs);
+  return knownMs === undefined ? noted : { earliestMs: knownMs, latestMs: knownMs };
+}
+
+function timeText(origin: Origin): string | undefined {
+  const time = timeOf(origin);
+  return time && revisionTimeText(time);
+}
+
+/** A rough time has its bounds instead of `time`. */
+function timeFields(origin: Origin) {
+  const time = timeOf(origin);
+  const rough = time !== undefined && isRough(time) ? time : undefined;
+  const text = (ms: number | undefined) => (ms === undefined ? undefined : new Date(ms).toISOString());
+  return {
+    time: rough === undefined ? timeText(origin) : undefined,
+    earliestTime: text(rough?.earliestMs),
+    latestTime: text(rough?.latestMs),
+  };
 }
 
 function whoText({ call }: Origin): string | undefined {
@@ -70,7 +89,7 @@ export function changeText(change: KeyChange): string {
 
 export function originFields(origin: Origin) {
   const { user, certificate, from } = origin.call ?? {};
-  return { revision: Number(origin.revision), time: timeText(origin), user, certificate, from };
+  return { revision: Number(origin.revision), ...timeFields(origin), user, certificate, from };
 }
 
 /** `prefix`: what all keys begin with. */

@@ -1,6 +1,7 @@
 /** `history`: lists the revisions that changed some keys, or shows all changes of one revision. */
 import { oneKey } from "../../../base/collections/key-interval.js";
-import { switchFlag, uintFlag } from "../../../base/flags/flag-spec.js";
+import { switchFlag, textFlag, uintFlag } from "../../../base/flags/flag-spec.js";
+import { parseSince, timeExamples } from "../../../base/text/parse-time.js";
 import type { CommandContext, CommandSpec } from "../../command.js";
 import { messageBytes } from "../../exchange/calls.js";
 import { badArguments, CliFailure, cliError, ExitCode } from "../../failure.js";
@@ -22,6 +23,7 @@ import {
   prefixFlag,
   requireRevisions,
 } from "../../history/open-history.js";
+import { type RevisionTimes, readRevisionTimes } from "../../history/revision-times.js";
 import { newestSummaries } from "../../history/summaries.js";
 
 export const historyCommand: CommandSpec = {
@@ -32,12 +34,13 @@ new values. quorate undo reverts a revision.
 
 An argument that is a number is a revision, unless it comes with --prefix or --is-key. With -w json, each line is a JSON object.`,
   examples: `  quorate history --prefix shop/ --deleted
-  quorate history shop/config
+  quorate history shop/config --since 10m
   quorate history 1042`,
   flags: [
     prefixFlag,
     switchFlag("is-key", "the argument is a key, although it is a number"),
     switchFlag("deleted", "list only the revisions that deleted a key without a lease"),
+    textFlag("since", "list only the revisions since this time, or in this duration until now"),
     uintFlag("limit", "maximum number of revisions to list (0: all)", 20),
   ],
   messageBytes,
@@ -49,16 +52,35 @@ An argument that is a number is a revision, unless it comes with --prefix or --i
     if (keys.length > 1)
       throw badArguments("history command accepts a revision, a key, or both in this order");
     const named = namedKeys(keys[0], flags);
+    const sinceMs = readSince(context);
+    if (hasRevision && sinceMs !== undefined) throw badArguments("--since and a revision exclude each other");
     const { format } = (await context.session()).printer;
     if (format !== "simple" && format !== "json")
       throw new CliFailure(ExitCode.BadFeature, "history prints only the formats simple and json");
     const history = await openHistory(context, named);
     if (history.isRestricted) host.error("Note: this covers only the keys that this user may read.\n");
-    if (!hasRevision) return list(context, history);
+    if (!hasRevision) return list(context, history, sinceMs);
     if (named === undefined) await noteKeyOfName(context, positional[0]!);
     return show(context, history, BigInt(positional[0]!));
   },
 };
+
+function readSince({ flags }: CommandContext): number | undefined {
+  if (!flags.isGiven("since")) return undefined;
+  const text = flags.text("since");
+  const sinceMs = parseSince(text, Date.now());
+  if (sinceMs === undefined)
+    throw badArguments(`--since ${JSON.stringify(text)} is not a time like ${timeExamples}`);
+  return sinceMs;
+}
+
+/** The first revision that may have been written after `sinceMs`. */
+function firstSince({ host }: CommandContext, times: RevisionTimes, sinceMs: number): bigint {
+  const before = times.revisionAt(sinceMs);
+  if (before !== undefined) return before + 1n;
+  host.error(`Note: ${times.reachText()}, so this may also list changes from before --since.\n`);
+  return 0n;
+}
 
 async function noteKeyOfName({ host, session }: CommandContext, number: string): Promise<void> {
   const found = await (await session())
@@ -69,7 +91,7 @@ async function noteKeyOfName({ host, session }: CommandContext, number: string):
     host.error(`Note: ${number} is read as a revision. For the key ${number}, add --is-key.\n`);
 }
 
-async function list(context: CommandContext, history: History): Promise<void> {
+async function list(context: CommandContext, history: History, sinceMs: number | undefined): Promise<void> {
   const { flags, host } = context;
   const session = await context.session();
   const { printer } = session;
@@ -77,13 +99,19 @@ async function list(context: CommandContext, history: History): Promise<void> {
   const authors = await Authors.open(session, spans.length === 1 ? spans[0] : undefined);
   const table = new SummaryTable(authors.hasLogs);
   const limit = flags.number("limit") || Infinity;
-  const query = { from: source.first, limit, onlyDeletions: flags.bool("deleted") };
+  const times = await readRevisionTimes(session);
+  const since = sinceMs === undefined ? 0n : firstSince(context, times, sinceMs);
+  const from = since > source.first ? since : source.first;
+  const query = { from, limit, onlyDeletions: flags.bool("deleted") };
   let count = 0;
   for await (const summaries of newestSummaries(history, query)) {
     const calls = await authors.of(summaries.map(({ revision }) => revision));
     const rows = summaries.map((summary) => {
       const { revision, timeMs } = summary;
-      return { summary, origin: { revision, timeMs, call: calls.get(revision) } };
+      return {
+        summary,
+        origin: { revision, timeMs, noted: times.timeOf(revision), call: calls.get(revision) },
+      };
     });
     count += rows.length;
     if (printer.format === "simple") host.out(table.text(rows));
@@ -99,7 +127,8 @@ async function list(context: CommandContext, history: History): Promise<void> {
   noteUnread(context, authors);
   if (count === limit)
     host.error(`These are the newest ${limit}. --limit lists more, and --deleted only deletions.\n`);
-  else if (source.first > 2n) host.error(`The history before revision ${source.first} is compacted.\n`);
+  else if (source.first > 2n && since < source.first)
+    host.error(`The history before revision ${source.first} is compacted.\n`);
   else if (count === 0) host.error("No changes.\n");
 }
 
@@ -112,7 +141,8 @@ async function show(context: CommandContext, history: History, revision: bigint)
   for await (const { changes, timeMs } of changesOf(history, revision, revision)) {
     if (origin === undefined) {
       const authors = await Authors.open(session, oneKey(changes[0]!.key));
-      origin = { revision, timeMs, call: (await authors.of([revision])).get(revision) };
+      const noted = (await readRevisionTimes(session)).timeOf(revision);
+      origin = { revision, timeMs, noted, call: (await authors.of([revision])).get(revision) };
       if (origin.call === undefined) noteUnread(context, authors);
       if (printer.format === "simple") host.out(headingText(origin));
     }
