@@ -118,3 +118,35 @@ tests:
             exp_annotations:
               summary: "m1 cannot connect to m2 again, because of a certificate. Run quorate why before you restart a member."
               runbook: docs/operate/troubleshooting.md#clients-cannot-connect
+
+  - name: a watcher that recovers, and two that stay behind, one at a member that names its clients
+    interval: 1m
+    input_series:
+      - series: 'quorate_stuck_watcher_seconds{job="quorate",instance="m1",client="a1-1"}'
+        values: 10 70 stale
+      - series: 'quorate_stuck_watcher_seconds{job="quorate",instance="m1",client="a1-2"}'
+        values: _ 10+60x5
+      - series: 'quorate_stuck_watcher_seconds{job="quorate",instance="m2",client="b2-7",address="10.0.0.7:51234",user="shop",range="prefix shop/"}'
+        values: _ 10+60x5
+    alert_rule_test:
+      - { eval_time: 3m, alertname: WatcherStuck, exp_alerts: [] }
+      - eval_time: 5m
+        alertname: WatcherStuck
+        exp_alerts:
+          - exp_labels: { severity: warning, job: quorate, instance: m1, client: a1-2 }
+            exp_annotations:
+              summary: "A watch of the connection a1-2 to m1 stays behind. quorate why names its address, user and keys."
+              runbook: docs/operate/troubleshooting.md#a-client-sees-no-changes
+          - exp_labels:
+              {
+                severity: warning,
+                job: quorate,
+                instance: m2,
+                client: b2-7,
+                address: "10.0.0.7:51234",
+                user: shop,
+                range: prefix shop/,
+              }
+            exp_annotations:
+              summary: "A watch of the connection b2-7 to m2 stays behind. It is from 10.0.0.7:51234, user shop, on prefix shop/."
+              runbook: docs/operate/troubleshooting.md#a-client-sees-no-changes

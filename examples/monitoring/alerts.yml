@@ -88,6 +88,18 @@ groups:
           summary: "{{ $labels.instance }} refuses calls because of overload. quorate why names the client."
           runbook: docs/operate/troubleshooting.md#writes-are-slow
 
+      # Members fill the labels address, user and range only with --metrics-name-clients, because /metrics needs no login.
+      - alert: WatcherStuck
+        expr: quorate_stuck_watcher_seconds{job="quorate"} > 0
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            A watch of the connection {{ $labels.client }} to {{ $labels.instance }} stays behind.
+            {{ if $labels.address }}It is from {{ $labels.address }}{{ with $labels.user }}, user {{ . }}{{ end }}, on {{ $labels.range }}.
+            {{- else }}quorate why names its address, user and keys.{{ end }}
+          runbook: docs/operate/troubleshooting.md#a-client-sees-no-changes
+
       - alert: StoreAlmostFull
         expr: >-
           etcd_mvcc_db_total_size_in_use_in_bytes{job="quorate"}

@@ -17,7 +17,7 @@ import { Kv } from "./services/kv.js";
 import { Leases } from "./services/lease.js";
 import { ElectionService, LockService } from "./services/lock-services.js";
 import { Maintenance } from "./services/maintenance.js";
-import { KeyLists, Limits, Load, Records } from "./services/quorate-services.js";
+import { Clients, KeyLists, Limits, Load, Records } from "./services/quorate-services.js";
 import { StandbyCalls } from "./services/standby.js";
 import { Timelines } from "./services/timelines.js";
 import type { TxnBuilder } from "./services/txn.js";
@@ -33,6 +33,7 @@ export class QuorateClient implements AsyncDisposable {
   readonly auth: Auth;
   readonly limits: Limits;
   readonly load: Load;
+  readonly clients: Clients;
   readonly maintenance: Maintenance;
   readonly records: Records;
   readonly standby: StandbyCalls;
@@ -62,6 +63,7 @@ export class QuorateClient implements AsyncDisposable {
     this.auth = new Auth(connection);
     this.limits = new Limits(connection);
     this.load = new Load(connection);
+    this.clients = new Clients(connection);
     this.maintenance = new Maintenance(connection);
     this.records = new Records(connection);
     this.standby = new StandbyCalls(connection);

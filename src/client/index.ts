@@ -66,6 +66,9 @@ export type {
   AuditSearchResponse,
   BackupCheckResponse,
   BusyName,
+  ClientCloseResponse,
+  ClientListResponse,
+  ConnectedClient,
   LimitListResponse,
   LimitSetResponse,
   LimitUse,
@@ -124,6 +127,7 @@ export {
 } from "./services/operation.js";
 export type { PutResult } from "./services/put-ttl.js";
 export type {
+  Clients,
   LimitSubject,
   Limits,
   Load,

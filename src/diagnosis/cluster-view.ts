@@ -1,5 +1,5 @@
 /** How a cluster does, for `quorate top` and the first screen of the dashboard. Pure: the dashboard runs it in a browser. */
-import type { CertificateReport } from "../gen/quorate.js";
+import type { CertificateReport, StuckWatchers } from "../gen/quorate.js";
 import type { MembershipReport, Trouble } from "../gen/trouble.js";
 import type { ProblemCode } from "./problem-codes.js";
 
@@ -30,6 +30,7 @@ export interface MemberView {
   readonly brokenLinks?: ReadonlyMap<string, BrokenLink> | undefined;
   /** Why its peer port admits its clients. */
   readonly peerExposure?: string | undefined;
+  readonly stuckWatchers?: StuckWatchers | undefined;
 }
 
 export interface JoiningMember {
@@ -63,9 +64,9 @@ export interface MemberPace {
   readonly writeP50Ms: number | undefined;
 }
 
-/** A prefix, a user or the address of clients, and what it asks of all members. */
+/** A prefix, a user, the address of clients or a kind of call, and what it asks of all members. */
 export interface BusyCaller {
-  readonly kind: "prefix" | "user" | "address";
+  readonly kind: "prefix" | "user" | "address" | "call";
   /** The name to display, with escapes. */
   readonly name: string;
   /** The exact name, for commands. */

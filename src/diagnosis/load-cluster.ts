@@ -178,6 +178,7 @@ export class ClusterReader {
         pace: work && paceOf(work),
         brokenLinks: load && new Map(load.brokenLinks.map((link) => [String(link.member), link])),
         peerExposure: load?.peerExposure || undefined,
+        stuckWatchers: load?.stuckWatchers,
         clocks: load && new Map(load.clocks.map(({ member: id, aheadMs }) => [String(id), Number(aheadMs)])),
       };
     });
@@ -203,6 +204,7 @@ export class ClusterReader {
         ...prefixes.map(callerOf("prefix")),
         ...users.map(callerOf("user")),
         ...busiestOf(loads.map(([, { busyAddresses }]) => busyAddresses)).map(callerOf("address")),
+        ...busiestOf(loads.map(([, { busyCalls }]) => busyCalls?.names ?? [])).map(callerOf("call")),
       ],
       prefixes,
       users,

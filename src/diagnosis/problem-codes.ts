@@ -47,7 +47,8 @@ export const problemCodes = {
   disk_slow: ["warning", "A member's syncs are slow."],
   cpu_saturated: ["warning", "A member uses all of its CPU core."],
   cpu_contended: ["warning", "A member waits for a CPU that other processes use."],
-  busy_client: ["warning", "One user, address or prefix makes most requests of a busy cluster."],
+  busy_client: ["warning", "One user, address, prefix or call makes most requests of a busy cluster."],
+  watcher_stuck: ["warning", "A client has stopped reading its watch, or reads it too slowly."],
   writes_slow: ["warning", "Writes are slow, although disks and CPUs are idle."],
   clock_skewed: ["warning", "The clocks of members differ."],
 

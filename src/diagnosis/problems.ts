@@ -23,6 +23,7 @@ import { membershipProblems } from "./membership.js";
 import type { ProblemCode } from "./problem-codes.js";
 import { rebuildProblems, toleranceProblems } from "./tolerance-problems.js";
 import { isApart, isTwin, troubleProblems } from "./trouble-problems.js";
+import { watcherProblems } from "./watcher-problems.js";
 
 /** A member this far behind does not catch up by itself under load. */
 const lagEntries = 5_000;
@@ -108,6 +109,7 @@ export function problemsOf(view: ClusterView, waiting: readonly Problem[] = []):
   }
   problems.push(
     ...paceProblems(view),
+    ...watcherProblems(members),
     ...spaceProblems(members, alarms),
     ...clockProblems(members),
     ...said.filter((problem) => !causes.includes(problem)),
@@ -188,7 +190,8 @@ function cpuProblems(members: readonly MemberView[], callers: readonly BusyCalle
   let hasMuchWork = false;
   for (const member of members) {
     const { cpuShare = 0, cpuWaitShare = 0, requestsPerSecond = 0 } = member.pace ?? {};
-    hasMuchWork ||= cpuShare + cpuWaitShare >= busyShare;
+    const isOverloaded = member.status?.troubles.some(({ kind }) => kind?.$case === "overload") === true;
+    hasMuchWork ||= isOverloaded || cpuShare + cpuWaitShare >= busyShare;
     if (cpuShare >= busyShare)
       problems.push({
         code: "cpu_saturated",
@@ -205,24 +208,36 @@ function cpuProblems(members: readonly MemberView[], callers: readonly BusyCalle
         advice: "Other processes on its host use the CPUs: check top, or the limits of its container",
       });
   }
-  if (!hasMuchWork) return problems;
+  return hasMuchWork ? [...problems, ...floodProblems(members, callers)] : problems;
+}
+
+/** Who makes most requests, for which keys, and by which call. */
+function floodProblems(members: readonly MemberView[], callers: readonly BusyCaller[]): readonly Problem[] {
   const all = allRequestsPerSecond(members, callers);
+  const shareText = ({ requestsPerSecond }: BusyCaller) => `${Math.round((100 * requestsPerSecond) / all)} %`;
   const main = callers.filter(({ requestsPerSecond }) => requestsPerSecond >= mainShare * all);
-  const about = main.find(({ kind }) => kind === "prefix");
-  const from = main.find(({ kind }) => kind !== "prefix");
-  for (const { kind, name, bytes, requestsPerSecond } of [about, from].filter(
-    (caller) => caller !== undefined,
-  ))
-    problems.push({
-      code: "busy_client",
-      members: [],
-      text: `The ${kind} ${name} makes ${Math.round((100 * requestsPerSecond) / all)} % of all requests: ${Math.round(requestsPerSecond)} a second`,
-      advice:
-        kind === "address"
-          ? "Look at the programs there first"
-          : `Look at this program first, or limit it: ${limitCommand(kind, bytes)}`,
+  const mainOf = (...kinds: readonly BusyCaller["kind"][]) => main.find(({ kind }) => kinds.includes(kind));
+  const named = [mainOf("prefix"), mainOf("user", "address") ?? mainOf("call")];
+  const call = callers.find(({ kind }) => kind === "call");
+  return named
+    .filter((caller) => caller !== undefined)
+    .map((caller) => {
+      const { kind, name, requestsPerSecond } = caller;
+      const isSource = kind === "user" || kind === "address";
+      const how = isSource && call ? `. The most frequent call is ${call.name} (${shareText(call)})` : "";
+      return {
+        code: "busy_client",
+        members: [],
+        text: `The ${kind} ${name} makes ${shareText(caller)} of all requests: ${Math.round(requestsPerSecond)} a second${how}`,
+        advice: floodAdvice(caller),
+      };
     });
-  return problems;
+}
+
+function floodAdvice({ kind, bytes }: BusyCaller): string {
+  return kind === "user" || kind === "prefix"
+    ? `Look at this program first, or limit it: ${limitCommand(kind, bytes)}`
+    : "Find the busiest connections: quorate clients --sort calls --limit 10";
 }
 
 /**

@@ -227,6 +227,8 @@ export interface ServerFlags {
   readonly auditLogFileBytes?: number | undefined;
   /** Number of rotated files to keep. Default: 10 */
   readonly auditLogKeep?: number | undefined;
+  /** Put the address, user and keys of stuck watchers into /metrics, which needs no login. Not in etcd. Default: false */
+  readonly metricsNameClients?: boolean | undefined;
   /** Directory or s3://bucket/prefix for snapshots and the log archive (point-in-time recovery). Empty: no backups. */
   readonly backupDir?: string | undefined;
   /** Time between two snapshots. A duration: "1m30s". Default: 24h */

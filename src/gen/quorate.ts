@@ -213,6 +213,67 @@ export interface BackupCheckResponse {
   problem: string;
 }
 
+export interface ClientListRequest {
+}
+
+export interface ClientListResponse {
+  header:
+    | ResponseHeader
+    | undefined;
+  /** The oldest first. */
+  clients: ConnectedClient[];
+}
+
+export interface ConnectedClient {
+  /** The ID of the member in hexadecimal, "-", and a number that no other connection gets, also after a restart. */
+  id: string;
+  /** "host:port" */
+  address: string;
+  /** "grpc", "json", "websocket", or "http" for probes, metrics and pages. */
+  protocol: string;
+  /** The user of its last call that had one. */
+  user: string;
+  certificate?: ShownCertificate | undefined;
+  ageMs: number;
+  /** Its calls and keep-alives so far. */
+  calls: number;
+  callsPerSecond: number;
+  watches: number;
+  /** Absent if no watch is behind. */
+  slowestWatch?:
+    | SlowWatch
+    | undefined;
+  /** The live leases that it has renewed last. */
+  leases: number;
+}
+
+export interface ShownCertificate {
+  /** The common name. */
+  name: string;
+  /** In ms since 1970. */
+  endMs: number;
+}
+
+export interface SlowWatch {
+  /** Both are cut after 256 bytes. */
+  key: Uint8Array;
+  rangeEnd: Uint8Array;
+  /** It is at least so many revisions of the store behind. */
+  revisions: number;
+  /** For how long its client has not gained on the store. */
+  stalledMs: number;
+  /** True if that is so long that `quorate why` reports it. */
+  isStuck: boolean;
+}
+
+export interface ClientCloseRequest {
+  id: string;
+}
+
+export interface ClientCloseResponse {
+  header: ResponseHeader | undefined;
+}
+
 export interface MemberLoadRequest {
 }
 
@@ -260,6 +321,31 @@ export interface MemberLoadResponse {
   /** Absent without TLS. */
   certificates?: CertificateReport | undefined;
   joining?: JoiningMembers | undefined;
+  stuckWatchers?:
+    | StuckWatchers
+    | undefined;
+  /** The most frequent calls, such as "KV/Range", counted like `busy_users`. */
+  busyCalls?: BusyNames | undefined;
+}
+
+export interface BusyNames {
+  names: BusyName[];
+}
+
+/** The clients whose watches stay behind. */
+export interface StuckWatchers {
+  count: number;
+  /** The five that have for longest. Only for the role root. */
+  watchers: StuckWatcher[];
+}
+
+export interface StuckWatcher {
+  /** See `ConnectedClient.id`. Empty if another member forwards the stream. */
+  client: string;
+  address: string;
+  /** Without a login, the name in its certificate. */
+  user: string;
+  watch?: SlowWatch | undefined;
 }
 
 /** The learners that the leader will promote by itself. */
@@ -2380,6 +2466,505 @@ export const BackupCheckResponse: MessageFns<BackupCheckResponse> = {
   },
 };
 
+function createBaseClientListRequest(): ClientListRequest {
+  return {};
+}
+
+export const ClientListRequest: MessageFns<ClientListRequest> = {
+  encode(_: ClientListRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ClientListRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseClientListRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseClientListResponse(): ClientListResponse {
+  return { header: undefined, clients: [] };
+}
+
+export const ClientListResponse: MessageFns<ClientListResponse> = {
+  encode(message: ClientListResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.header !== undefined) {
+      ResponseHeader.encode(message.header, writer.uint32(10).fork()).join();
+    }
+    for (const v of message.clients) {
+      ConnectedClient.encode(v!, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ClientListResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseClientListResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.header = ResponseHeader.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.clients.push(ConnectedClient.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseConnectedClient(): ConnectedClient {
+  return {
+    id: "",
+    address: "",
+    protocol: "",
+    user: "",
+    certificate: undefined,
+    ageMs: 0,
+    calls: 0,
+    callsPerSecond: 0,
+    watches: 0,
+    slowestWatch: undefined,
+    leases: 0,
+  };
+}
+
+export const ConnectedClient: MessageFns<ConnectedClient> = {
+  encode(message: ConnectedClient, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.id !== "") {
+      writer.uint32(10).string(message.id);
+    }
+    if (message.address !== "") {
+      writer.uint32(18).string(message.address);
+    }
+    if (message.protocol !== "") {
+      writer.uint32(26).string(message.protocol);
+    }
+    if (message.user !== "") {
+      writer.uint32(34).string(message.user);
+    }
+    if (message.certificate !== undefined) {
+      ShownCertificate.encode(message.certificate, writer.uint32(42).fork()).join();
+    }
+    if (message.ageMs !== 0) {
+      writer.uint32(49).double(message.ageMs);
+    }
+    if (message.calls !== 0) {
+      writer.uint32(57).double(message.calls);
+    }
+    if (message.callsPerSecond !== 0) {
+      writer.uint32(65).double(message.callsPerSecond);
+    }
+    if (message.watches !== 0) {
+      writer.uint32(72).uint32(message.watches);
+    }
+    if (message.slowestWatch !== undefined) {
+      SlowWatch.encode(message.slowestWatch, writer.uint32(82).fork()).join();
+    }
+    if (message.leases !== 0) {
+      writer.uint32(88).uint32(message.leases);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ConnectedClient {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseConnectedClient();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.id = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.address = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.protocol = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.user = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.certificate = ShownCertificate.decode(reader, reader.uint32());
+            continue;
+          }
+          case 6: {
+            if (tag !== 49) {
+              break;
+            }
+
+            message.ageMs = reader.double();
+            continue;
+          }
+          case 7: {
+            if (tag !== 57) {
+              break;
+            }
+
+            message.calls = reader.double();
+            continue;
+          }
+          case 8: {
+            if (tag !== 65) {
+              break;
+            }
+
+            message.callsPerSecond = reader.double();
+            continue;
+          }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.watches = reader.uint32();
+            continue;
+          }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.slowestWatch = SlowWatch.decode(reader, reader.uint32());
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.leases = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseShownCertificate(): ShownCertificate {
+  return { name: "", endMs: 0 };
+}
+
+export const ShownCertificate: MessageFns<ShownCertificate> = {
+  encode(message: ShownCertificate, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.endMs !== 0) {
+      writer.uint32(17).double(message.endMs);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ShownCertificate {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseShownCertificate();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.endMs = reader.double();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseSlowWatch(): SlowWatch {
+  return { key: new Uint8Array(0), rangeEnd: new Uint8Array(0), revisions: 0, stalledMs: 0, isStuck: false };
+}
+
+export const SlowWatch: MessageFns<SlowWatch> = {
+  encode(message: SlowWatch, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key.length !== 0) {
+      writer.uint32(10).bytes(message.key);
+    }
+    if (message.rangeEnd.length !== 0) {
+      writer.uint32(18).bytes(message.rangeEnd);
+    }
+    if (message.revisions !== 0) {
+      writer.uint32(25).double(message.revisions);
+    }
+    if (message.stalledMs !== 0) {
+      writer.uint32(33).double(message.stalledMs);
+    }
+    if (message.isStuck !== false) {
+      writer.uint32(40).bool(message.isStuck);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SlowWatch {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSlowWatch();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.bytes();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.rangeEnd = reader.bytes();
+            continue;
+          }
+          case 3: {
+            if (tag !== 25) {
+              break;
+            }
+
+            message.revisions = reader.double();
+            continue;
+          }
+          case 4: {
+            if (tag !== 33) {
+              break;
+            }
+
+            message.stalledMs = reader.double();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.isStuck = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseClientCloseRequest(): ClientCloseRequest {
+  return { id: "" };
+}
+
+export const ClientCloseRequest: MessageFns<ClientCloseRequest> = {
+  encode(message: ClientCloseRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.id !== "") {
+      writer.uint32(10).string(message.id);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ClientCloseRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseClientCloseRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.id = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseClientCloseResponse(): ClientCloseResponse {
+  return { header: undefined };
+}
+
+export const ClientCloseResponse: MessageFns<ClientCloseResponse> = {
+  encode(message: ClientCloseResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.header !== undefined) {
+      ResponseHeader.encode(message.header, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ClientCloseResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseClientCloseResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.header = ResponseHeader.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
 function createBaseMemberLoadRequest(): MemberLoadRequest {
   return {};
 }
@@ -2441,6 +3026,8 @@ function createBaseMemberLoadResponse(): MemberLoadResponse {
     fallbacks: [],
     certificates: undefined,
     joining: undefined,
+    stuckWatchers: undefined,
+    busyCalls: undefined,
   };
 }
 
@@ -2559,6 +3146,12 @@ export const MemberLoadResponse: MessageFns<MemberLoadResponse> = {
     }
     if (message.joining !== undefined) {
       JoiningMembers.encode(message.joining, writer.uint32(194).fork()).join();
+    }
+    if (message.stuckWatchers !== undefined) {
+      StuckWatchers.encode(message.stuckWatchers, writer.uint32(202).fork()).join();
+    }
+    if (message.busyCalls !== undefined) {
+      BusyNames.encode(message.busyCalls, writer.uint32(210).fork()).join();
     }
     return writer;
   },
@@ -2796,6 +3389,204 @@ export const MemberLoadResponse: MessageFns<MemberLoadResponse> = {
             }
 
             message.joining = JoiningMembers.decode(reader, reader.uint32());
+            continue;
+          }
+          case 25: {
+            if (tag !== 202) {
+              break;
+            }
+
+            message.stuckWatchers = StuckWatchers.decode(reader, reader.uint32());
+            continue;
+          }
+          case 26: {
+            if (tag !== 210) {
+              break;
+            }
+
+            message.busyCalls = BusyNames.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseBusyNames(): BusyNames {
+  return { names: [] };
+}
+
+export const BusyNames: MessageFns<BusyNames> = {
+  encode(message: BusyNames, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.names) {
+      BusyName.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): BusyNames {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseBusyNames();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.names.push(BusyName.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseStuckWatchers(): StuckWatchers {
+  return { count: 0, watchers: [] };
+}
+
+export const StuckWatchers: MessageFns<StuckWatchers> = {
+  encode(message: StuckWatchers, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.count !== 0) {
+      writer.uint32(8).uint32(message.count);
+    }
+    for (const v of message.watchers) {
+      StuckWatcher.encode(v!, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StuckWatchers {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStuckWatchers();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.count = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.watchers.push(StuckWatcher.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseStuckWatcher(): StuckWatcher {
+  return { client: "", address: "", user: "", watch: undefined };
+}
+
+export const StuckWatcher: MessageFns<StuckWatcher> = {
+  encode(message: StuckWatcher, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.client !== "") {
+      writer.uint32(10).string(message.client);
+    }
+    if (message.address !== "") {
+      writer.uint32(18).string(message.address);
+    }
+    if (message.user !== "") {
+      writer.uint32(26).string(message.user);
+    }
+    if (message.watch !== undefined) {
+      SlowWatch.encode(message.watch, writer.uint32(34).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StuckWatcher {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStuckWatcher();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.client = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.address = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.user = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.watch = SlowWatch.decode(reader, reader.uint32());
             continue;
           }
         }
@@ -7674,6 +8465,33 @@ export const BackupsDefinition = {
       requestType: BackupCheckRequest as typeof BackupCheckRequest,
       requestStream: false,
       responseType: BackupCheckResponse as typeof BackupCheckResponse,
+      responseStream: false,
+      options: {},
+    },
+  },
+} as const;
+
+/** The connections of one member's clients. Only for the role root. */
+export type ClientsDefinition = typeof ClientsDefinition;
+export const ClientsDefinition = {
+  name: "Clients",
+  fullName: "quorate.v1.Clients",
+  methods: {
+    /** Takes about half a second, in which it measures the rates. */
+    clientList: {
+      name: "ClientList",
+      requestType: ClientListRequest as typeof ClientListRequest,
+      requestStream: false,
+      responseType: ClientListResponse as typeof ClientListResponse,
+      responseStream: false,
+      options: {},
+    },
+    /** Ends a connection. NotFound if this member does not have it. */
+    clientClose: {
+      name: "ClientClose",
+      requestType: ClientCloseRequest as typeof ClientCloseRequest,
+      requestStream: false,
+      responseType: ClientCloseResponse as typeof ClientCloseResponse,
       responseStream: false,
       options: {},
     },

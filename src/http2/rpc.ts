@@ -7,6 +7,7 @@ import type { Later } from "../base/async/later.js";
 import { GrpcCode } from "../base/grpc-code.js";
 import type { LongMessage } from "../base/protobuf/long-message.js";
 import type { MemoryAccount } from "../memory/budget.js";
+import type { ClientConnection } from "./server/client-connections.js";
 
 /** gRPC status codes (https://github.com/grpc/grpc/blob/master/doc/statuscodes.md). */
 export const StatusCode = { Ok: 0, ...GrpcCode } as const;
@@ -43,6 +44,10 @@ export interface CallContext {
   metadata(key: string): string | undefined;
   /** Address of the client, "host:port". */
   readonly peer: string;
+  /** Absent for a call that was forwarded. */
+  readonly connection?: ClientConnection | undefined;
+  /** Set while responses of a gRPC call wait in the transport: for how long the client has taken none of their bytes. */
+  readonly unreadMs?: number | undefined;
   /** True for the first gRPC call of a connection. Some proxies open one for each call. */
   readonly opensConnection?: boolean;
   /**

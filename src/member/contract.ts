@@ -179,6 +179,7 @@ export interface Keys {
   readTxn(request: TxnRequest, caller: Caller): Steps<TxnResult | TxnReading>;
   /** Opens a stream of watches; close it when its client is gone. The answers go to `outlet` (see there). */
   watch(outlet: WatchOutlet): WatchStream;
+  readonly watchStreams: ReadonlySet<WatchStream>;
 }
 
 /** Requests about leases that only the leader can answer. Any member takes them and passes them on. */
@@ -192,8 +193,9 @@ export interface Leases {
   times(lease: LeaseId, caller: Caller): Promise<Omit<LeaseTimes, "keys"> | "gone">;
   /** Waits for the caller's next share of the event loop: see `LoopPort.nextShare`. */
   nextRenewals(caller: Caller): Promise<void>;
-  /** The number of leases in the local state. `countKeys` reads the same state. */
+  /** The number of leases in the local state. `has` and `countKeys` read the same state. */
   readonly count: number;
+  has(lease: LeaseId): boolean;
   countKeys(lease: LeaseId): number;
   /** The lease's keys, sorted and in latin1. They come from the local state: the leader would have to send them in one message. */
   keys(lease: LeaseId, caller: Caller): Promise<KeyList | "gone">;

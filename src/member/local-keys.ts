@@ -87,6 +87,10 @@ export class LocalKeys implements Keys {
     return (isEmpty ? this.readable() : this.readableBy(caller)).readTxn(request);
   }
 
+  get watchStreams(): ReadonlySet<WatchStream> {
+    return this.deps.hub.openStreams;
+  }
+
   watch(outlet: WatchOutlet): WatchStream {
     this.deps.keeper.checkJoined();
     return this.deps.hub.open(outlet);

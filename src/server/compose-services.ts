@@ -52,7 +52,10 @@ interface Port {
 }
 
 interface ClientDeps
-  extends Pick<ExtensionContext, "clock" | "logger" | "registry" | "mapError" | "certificates"> {
+  extends Pick<
+    ExtensionContext,
+    "clock" | "logger" | "registry" | "mapError" | "certificates" | "connections"
+  > {
   readonly calls: CallRegistry;
   readonly requestTimes: RequestTimes;
   readonly tokens: Tokens;
@@ -65,7 +68,7 @@ interface ClientDeps
 
 /** What a member serves to clients. The first port is that of --listen-client-urls. `member`: as the extensions have wrapped it. */
 export function clientPorts(config: ServerConfig, member: Member, deps: ClientDeps): readonly Port[] {
-  const { calls, logger, registry, mapError, allHooks, instances, certificates } = deps;
+  const { calls, logger, registry, mapError, allHooks, instances, certificates, connections } = deps;
   const receiveBytesMax = clientRequestBytesMax(config);
   const { corsOrigins, hostWhitelist, certificateLogin } = config.http;
   const { methods, jsonPaths } = clientMethods(config, member, { ...deps, receiveBytesMax });
@@ -108,7 +111,13 @@ export function clientPorts(config: ServerConfig, member: Member, deps: ClientDe
       refreshMetrics,
       refusal,
     });
-  const common = { ...connectionOptions(config), endpoint: "client" as const, certificates, sites };
+  const common = {
+    ...connectionOptions(config),
+    endpoint: "client" as const,
+    certificates,
+    connections,
+    sites,
+  };
   const port = (urls: Port["urls"], http: ListenOptions["http"]): Port => {
     return { urls, options: { ...common, service: noCalls, http } };
   };

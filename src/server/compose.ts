@@ -10,6 +10,7 @@ import { limits } from "../base/limits.js";
 import type { Logger } from "../base/logger.js";
 import { seededRandom } from "../base/prng.js";
 import type { Clock } from "../core/ports/clock.js";
+import { ClientConnections } from "../http2/server/client-connections.js";
 import { SharedSessions } from "../member/access/shared-sessions.js";
 import { formatId } from "../member/cluster/ids.js";
 import type { Member } from "../member/contract.js";
@@ -140,6 +141,7 @@ async function openAll(
     peerExposure: watchPeerExposure(config, logger),
     // TLS checks dates by the system's clock, also where a test gives the member another one.
     certificates: new CertificateInventory({ registry, logger, nowMs: Date.now }),
+    connections: new ClientConnections(),
     safeguards: () => safeguardsOf(config, instances),
     mapError,
     fail,

@@ -18,6 +18,7 @@ import type { Effects } from "../core/member/events.js";
 import type { Clock } from "../core/ports/clock.js";
 import type { Safeguards } from "../gen/quorate.js";
 import type { ErrorMapper } from "../http2/rpc.js";
+import type { ClientConnections } from "../http2/server/client-connections.js";
 import type { Member, Requests } from "../member/contract.js";
 import type { MemberPorts } from "../member/ports.js";
 import type { Timers } from "../member/settings.js";
@@ -80,6 +81,7 @@ export interface ExtensionContext {
   readonly peerExposure: () => Promise<string | undefined>;
   /** An extension that loads a certificate or a CA adds it, so that its end is announced. */
   readonly certificates: CertificateInventory;
+  readonly connections: ClientConnections;
   /** Call this after all extensions are open. */
   readonly safeguards: () => Safeguards | undefined;
   /** Turns an error into a status. Stops the member if its data are damaged. */

@@ -2,6 +2,7 @@
 
 import { audit } from "../extensions/audit/extension.js";
 import { archives } from "../extensions/backups/extension.js";
+import { clients } from "../extensions/clients/extension.js";
 import { dashboard } from "../extensions/dashboard/extension.js";
 import { dns } from "../extensions/dns/extension.js";
 import { failpoints } from "../extensions/failpoints/extension.js";
@@ -20,6 +21,7 @@ import type { Extension } from "./extension.js";
 export const extensions: readonly Extension[] = [
   audit,
   load,
+  clients,
   limits,
   keys,
   times,

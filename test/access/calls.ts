@@ -216,6 +216,8 @@ export const samples: Readonly<Record<Exclude<MethodPath, PeerPath>, Sample>> = 
   "/quorate.v1.Records/SlowRequests": { needs: "admin", request: {} },
   "/quorate.v1.Records/RevisionTimes": { needs: "name", request: {} },
   "/quorate.v1.Backups/BackupCheck": { needs: "admin", request: {} },
+  "/quorate.v1.Clients/ClientList": { needs: "admin", request: {} },
+  "/quorate.v1.Clients/ClientClose": { needs: "admin", request: { id: "1-1" }, fails: /no such connection/ },
   "/quorate.v1.Load/MemberLoad": { needs: "name", request: {} },
 
   "/quorate.v1.Standby/StandbyFollow": { needs: "admin", request: {}, isStopped: true },

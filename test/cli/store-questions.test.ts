@@ -162,6 +162,7 @@ test("why says that nothing is wrong, or what is", async () => {
     [
       "m1 is overloaded, most of all by the user batch at 192.0.2.7:51234: calls wait 0.5 s, and some are refused",
       expect.stringContaining("waits for its disk"),
+      "The user batch makes 80 % of all requests: 8000 a second",
     ],
   );
   const nameless = { ...value, address: "", user: "" };

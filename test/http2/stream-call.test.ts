@@ -50,6 +50,7 @@ function call(account = unlimitedAccount) {
     peer: "",
     identity: { certificate: undefined, commonName: undefined },
     pool: testMemory.pool,
+    client: undefined,
     holdBack: () => {},
   };
   const head: RequestHead = {

@@ -6,7 +6,7 @@ import type {
   MemberPace,
 } from "../../../src/diagnosis/cluster-view.js";
 import { busiestOf, type LoadCounts, loadBetween, paceOf } from "../../../src/diagnosis/rates.js";
-import type { CertificateFaults, CertificateReport } from "../../../src/gen/quorate.js";
+import type { CertificateFaults, CertificateReport, StuckWatchers } from "../../../src/gen/quorate.js";
 import { fromBase64, shownKey } from "../api/bytes.js";
 import { type CallOptions, call } from "../api/gateway.js";
 
@@ -27,6 +27,8 @@ interface JsonLoad {
   readonly busy_prefixes?: readonly JsonBusyName[];
   readonly busy_users?: readonly JsonBusyName[];
   readonly busy_addresses?: readonly JsonBusyName[];
+  readonly busy_calls?: { readonly names?: readonly JsonBusyName[] };
+  readonly stuck_watchers?: JsonStuckWatchers;
   readonly clocks?: readonly { readonly member: string; readonly ahead_ms?: string }[];
   readonly peer_exposure?: string;
   readonly joining?: {
@@ -43,6 +45,21 @@ interface JsonLoad {
     readonly is_refusal?: boolean;
     readonly is_tls_failure?: boolean;
     readonly relay?: string;
+  }[];
+}
+
+interface JsonStuckWatchers {
+  readonly count?: number;
+  readonly watchers?: readonly {
+    readonly client?: string;
+    readonly address?: string;
+    readonly user?: string;
+    readonly watch?: {
+      readonly key?: string;
+      readonly range_end?: string;
+      readonly revisions?: number;
+      readonly stalled_ms?: number;
+    };
   }[];
 }
 
@@ -74,12 +91,13 @@ interface JsonCertificates {
 interface MemberWork {
   /** The load since the previous answer; undefined for the first one. */
   readonly pace: MemberPace | undefined;
-  /** Prefixes, users and addresses. */
+  /** Prefixes, users, addresses and calls. */
   readonly callers: readonly (readonly BusyCaller[])[];
   /** How far the clocks of other members are ahead of this member's, in ms, by member id. */
   readonly clocks: ReadonlyMap<string, number>;
   readonly brokenLinks: ReadonlyMap<string, BrokenLink>;
   readonly peerExposure: string | undefined;
+  readonly stuckWatchers: StuckWatchers;
   /** The learners that it reports, by id. */
   readonly learners: ReadonlyMap<string, JoiningMember>;
   readonly certificates: CertificateReport | undefined;
@@ -106,6 +124,7 @@ export async function workOf(id: string, options: CallOptions): Promise<MemberWo
       ]),
     ),
     peerExposure: load.peer_exposure || undefined,
+    stuckWatchers: stuckWatchersOf(load.stuck_watchers),
     certificates: load.certificates && certificatesOf(load.certificates),
     brokenLinks: new Map(
       load.broken_links?.map(
@@ -119,13 +138,32 @@ export async function workOf(id: string, options: CallOptions): Promise<MemberWo
       callersOf("prefix", load.busy_prefixes),
       callersOf("user", load.busy_users),
       callersOf("address", load.busy_addresses),
+      callersOf("call", load.busy_calls?.names),
     ],
   };
 }
 
 /** The busiest of all members together. */
 export function busiestCallers(works: readonly (MemberWork | undefined)[]): readonly BusyCaller[] {
-  return [0, 1, 2].flatMap((kind) => busiestOf(works.map((work) => work?.callers[kind] ?? [])));
+  return [0, 1, 2, 3].flatMap((kind) => busiestOf(works.map((work) => work?.callers[kind] ?? [])));
+}
+
+function stuckWatchersOf({ count = 0, watchers = [] }: JsonStuckWatchers = {}): StuckWatchers {
+  return {
+    count,
+    watchers: watchers.map(({ client = "", address = "", user = "", watch }) => ({
+      client,
+      address,
+      user,
+      watch: watch && {
+        key: fromBase64(watch.key),
+        rangeEnd: fromBase64(watch.range_end),
+        revisions: watch.revisions ?? 0,
+        stalledMs: watch.stalled_ms ?? 0,
+        isStuck: true,
+      },
+    })),
+  };
 }
 
 function certificatesOf({

@@ -122,6 +122,12 @@ const groups: Readonly<Record<string, readonly CommandEntry[]>> = {
       load: async () => (await import("./cluster/top.js")).whyCommand,
     },
     {
+      name: "clients",
+      summary: "Lists the connections of all members, and closes one",
+      programs: ["quorate"],
+      load: async () => (await import("./cluster/clients.js")).clientsCommand,
+    },
+    {
       name: "size",
       summary: "Shows what fills the store",
       programs: ["quorate"],

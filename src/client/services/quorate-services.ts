@@ -3,6 +3,9 @@ import { newMessage } from "../../base/protobuf/new-message.js";
 import {
   AuditSearchRequest,
   type AuditSearchResponse,
+  type ClientCloseResponse,
+  type ClientListResponse,
+  ClientsDefinition,
   KeyListRequest,
   type KeyListResponse,
   KeysDefinition,
@@ -27,6 +30,8 @@ const methods = {
   limitSet: clientMethod(LimitsDefinition, "limitSet", "write"),
   limitList: clientMethod(LimitsDefinition, "limitList", "read"),
   load: clientMethod(LoadDefinition, "memberLoad", "read"),
+  clientList: clientMethod(ClientsDefinition, "clientList", "read"),
+  clientClose: clientMethod(ClientsDefinition, "clientClose", "write"),
   audit: clientMethod(RecordsDefinition, "auditSearch", "read"),
   slow: clientMethod(RecordsDefinition, "slowRequests", "read"),
   times: clientMethod(RecordsDefinition, "revisionTimes", "read"),
@@ -99,6 +104,21 @@ export class Load {
   /** Reads a member's load counters. They only grow, so subtract those of an earlier answer. Works without a leader. */
   member(options: EndpointCallOptions = {}): Promise<MemberLoadResponse> {
     return this.connection.unary(methods.load, {}, options);
+  }
+}
+
+/** The connections of single members, so name one with the option `endpoint`. Needs the role root. Available as `client.clients`. */
+export class Clients {
+  constructor(private readonly connection: Connection) {}
+
+  /** Takes about half a second, in which the member measures the rates. Works without a leader. */
+  list(options: EndpointCallOptions = {}): Promise<ClientListResponse> {
+    return this.connection.unary(methods.clientList, {}, options);
+  }
+
+  /** Ends the connection with this `id` of the list. Errors: NotFound if the member does not have it. */
+  close(id: string, options: EndpointCallOptions = {}): Promise<ClientCloseResponse> {
+    return this.connection.unary(methods.clientClose, { id }, options);
   }
 }
 

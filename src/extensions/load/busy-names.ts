@@ -1,5 +1,5 @@
 /**
- * Counts requests by the prefix of their first key, by user and by the address of the client, for people who ask what makes the load.
+ * Counts requests by the prefix of their first key, by user, by the address of the client and by call, for people who ask what makes the load.
  * Names can be of any number, so only the most frequent are kept (Misra and Gries, "Finding repeated elements", 1982): a new name
  * without a place takes one from the count of each other. So a count is too low by 1 / `busyNamesMax` of all requests at most.
  *
@@ -17,9 +17,10 @@ interface BusyNamesAnswer {
   readonly prefixes: readonly BusyName[];
   readonly users: readonly BusyName[];
   readonly addresses: readonly BusyName[];
+  readonly calls: readonly BusyName[];
 }
 
-export const nobody: BusyNamesAnswer = { prefixes: [], users: [], addresses: [] };
+export const nobody: BusyNamesAnswer = { prefixes: [], users: [], addresses: [], calls: [] };
 /** An answer covers at least this time, also if several readers ask. */
 const shortestMs = 900;
 /** Longer than the interval of a reader. */
@@ -29,6 +30,7 @@ export class BusyNames {
   private readonly prefixes = new FrequentNames(latin1ToBytes);
   private readonly users = new FrequentNames(utf8Bytes);
   private readonly addresses = new FrequentNames(utf8Bytes);
+  private readonly calls = new FrequentNames(utf8Bytes);
   private sinceMs = 0;
   private answer = nobody;
   private stopLater: (() => void) | undefined;
@@ -40,8 +42,9 @@ export class BusyNames {
     return this.stopLater !== undefined;
   }
 
-  /** `peer`: "host:port" of the client. */
-  count(key: Uint8Array | undefined, identity: Identity, peer: string): void {
+  /** `peer`: "host:port" of the client. `call`: "KV/Range". */
+  count(key: Uint8Array | undefined, identity: Identity, peer: string, call: string): void {
+    this.calls.count(call);
     this.addresses.count(hostOf({ peer }));
     if (key !== undefined) this.prefixes.count(prefixOf(key));
     if (identity.kind === "user") this.users.count(identity.name);
@@ -57,6 +60,7 @@ export class BusyNames {
             prefixes: this.prefixes.take(passedMs),
             users: this.users.take(passedMs),
             addresses: this.addresses.take(passedMs),
+            calls: this.calls.take(passedMs),
           }
         : nobody;
       this.sinceMs = nowMs;
@@ -67,6 +71,7 @@ export class BusyNames {
       this.prefixes.take(1);
       this.users.take(1);
       this.addresses.take(1);
+      this.calls.take(1);
     });
     return this.answer;
   }

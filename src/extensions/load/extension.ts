@@ -1,5 +1,6 @@
 /** What this member does now, and what was slow: `quorate top` and the dashboard ask each member. */
 
+import { inSteps } from "../../base/async/next-turn.js";
 import type { DurationCounts } from "../../base/collections/duration-counts.js";
 import { quorateCommit } from "../../base/etcd/release.js";
 import { quorateVersion } from "../../base/etcd/version.js";
@@ -7,25 +8,31 @@ import { residentBytes } from "../../base/resident-bytes.js";
 import { LoadDefinition, RecordsDefinition } from "../../gen/quorate.js";
 import { processLoop } from "../../loop/process-loop.js";
 import { seesClients } from "../../net/api/auth/sees-clients.js";
+import { readsKeys } from "../../net/api/call-row.js";
 import { wireMember } from "../../net/api/cluster.js";
 import { generatedHeader } from "../../net/api/header.js";
 import { withRequestListener } from "../../net/api/hear.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
+import { stuckWatchers } from "../../net/api/watch/watcher.js";
 import type { Extension, MemberExtensionContext } from "../../server/extension.js";
 import { fallbacks } from "../../server/process/resources.js";
 import { BusyNames, nobody } from "./busy-names.js";
+
+const noKeys = () => readsKeys();
 
 export const load: Extension = {
   configure: () => (context) => {
     const busy = new BusyNames(context.clock);
     return {
       wrapMethod: (method) => {
-        const { keys } = method;
-        if (keys === undefined) return method;
+        const { keys = noKeys, path } = method;
+        // Keep-alives are too many to pass a listener for this.
+        if (method.kind === "bidi" && keys === noKeys) return method;
+        const name = path.slice(path.lastIndexOf(".") + 1);
         return withRequestListener(method, (request, { identity }, { peer }) => {
           if (busy.isCounting) {
             const { read, changed } = keys(request);
-            busy.count((read[0] ?? changed[0])?.key, identity, peer);
+            busy.count((read[0] ?? changed[0])?.key, identity, peer, name);
           }
           return undefined;
         });
@@ -46,8 +53,10 @@ function memberLoad(
     effect: "read",
     recheck: "never",
     logged: "refusals",
-    handle: async (_request, caller) => {
+    handle: async (_request, caller, call) => {
       const { sizeBytes, freeBytes } = await disk().catch(() => ({ sizeBytes: 0, freeBytes: 0 }));
+      // Not `resultFor`: this answer must not wait for memory.
+      const stuck = await inSteps(stuckWatchers(member), () => processLoop.nextStep(call));
       const withClients = seesClients(member, caller);
       const busy = withClients ? busyNames.busiest() : nobody;
       return {
@@ -67,6 +76,8 @@ function memberLoad(
         busyPrefixes: [...busy.prefixes],
         busyUsers: [...busy.users],
         busyAddresses: [...busy.addresses],
+        busyCalls: { names: [...busy.calls] },
+        stuckWatchers: withClients ? stuck : { ...stuck, watchers: [] },
         members: member.cluster.members().map(wireMember),
         joining: { members: member.cluster.joining().map(({ id, ...known }) => ({ member: id, ...known })) },
         peerExposure: (await peerExposure()) ?? "",

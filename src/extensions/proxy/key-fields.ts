@@ -55,6 +55,7 @@ export const keyFields: Readonly<Record<string, Readonly<Record<string, KeyField
   "quorate.v1.UsageLimit": { prefix: "of the cluster" },
   "quorate.v1.AuditSearchRequest": ofCluster,
   "quorate.v1.SlowRequest": { key: "of the cluster" },
+  "quorate.v1.SlowWatch": ofCluster,
   "quorate.v1.BusyName": { name: "of the cluster" },
   "quorate.v1.FollowedEntry": { data: "of the cluster" },
   "quorate.v1.StoreRecord": { value: "of the cluster" },

@@ -109,6 +109,7 @@ export class Sender {
       outbox.parts.push(concatBytes([prefix, parts]));
     else outbox.parts.push(copyBytes(prefix), parts);
     account.count(MemoryUse.Answers, bytes);
+    if (outbox.dataBytes === 0) outbox.movedMs = performance.now();
     outbox.dataBytes += bytes;
     this.waitingBytes += bytes;
     this.round.add(stream);
@@ -261,6 +262,7 @@ export class Sender {
     this.deps.noteSent();
     this.deps.output.frameHeader(bytes, FrameType.Data, last ? Flag.EndStream : 0, stream.id);
     this.takeParts(outbox, bytes);
+    outbox.movedMs = performance.now();
     this.taken.bytes += bytes;
     this.countGone(outbox, bytes);
     stream.sendBytes -= bytes;

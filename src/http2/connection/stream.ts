@@ -29,6 +29,8 @@ export interface Outbox {
   next: number;
   offset: number;
   dataBytes: number;
+  /** When data began to wait, or some of it was last sent (performance.now). */
+  movedMs: number;
   /** How the stream ends: with trailers (a header block), or with the last DATA frame. */
   end: HeaderBlock | "data" | undefined;
   /** `Sender.data` has returned false, and `drain` has not been called since. */
@@ -79,6 +81,7 @@ export class Stream extends FlowWindows {
       next: 0,
       offset: 0,
       dataBytes: 0,
+      movedMs: 0,
       end: undefined,
       writerWaits: false,
     };

@@ -27,6 +27,7 @@ import {
   StatusCode,
 } from "../rpc.js";
 import { cancelledStatus, ServedCall } from "../served-call.js";
+import type { ClientConnection } from "../server/client-connections.js";
 import { type ConnectionIdentity, requesterName } from "../tls/connection-identity.js";
 import type { CallMeter } from "./call-meter.js";
 import { compressMessage } from "./compression.js";
@@ -41,6 +42,8 @@ export interface CallSession {
   /** "host:port" */
   readonly peer: string;
   readonly identity: ConnectionIdentity;
+  /** Undefined for a member's connection. */
+  readonly client: ClientConnection | undefined;
   /** New connections from the address of this one wait for so many ms. */
   readonly holdBack: (ms: number) => void;
 }
@@ -87,6 +90,15 @@ export abstract class GrpcCall<Request, Response, Method extends MethodCodec<Req
 
   get peer(): string {
     return this.session.peer;
+  }
+
+  get connection(): ClientConnection | undefined {
+    return this.session.client;
+  }
+
+  get unreadMs(): number | undefined {
+    const { outbox } = this.stream;
+    return outbox?.dataBytes ? performance.now() - outbox.movedMs : undefined;
   }
 
   get opensConnection(): boolean {

@@ -6,6 +6,7 @@ import type { Readable, Writable } from "node:stream";
 import type { SecureContextOptions, TLSSocket } from "node:tls";
 import type { GrpcService } from "../grpc/grpc-service.js";
 import type { IgnoredName } from "../rpc.js";
+import type { ClientConnections } from "./client-connections.js";
 
 /**
  * The part of a request that an HTTP handler may use. node:http's IncomingMessage implements it, and so do requests
@@ -74,6 +75,8 @@ export interface GrpcServerOptions {
   readonly http: HttpHandler;
   /** Names the endpoint in the log: "rejected connection on client endpoint", or on peer endpoint. */
   readonly endpoint: "client" | "peer";
+  /** The list for the connections of its clients, if several servers share one. */
+  readonly connections?: ClientConnections;
   /** False: neither the open port nor its connections keep the process alive. */
   readonly holdsProcess: boolean;
   /** Absent: plain TCP with HTTP/2 by prior knowledge. Present: TLS with ALPN h2 and http/1.1. */

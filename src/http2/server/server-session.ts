@@ -18,6 +18,7 @@ import { HttpExchange } from "../http/http-exchange.js";
 import { http2Limits } from "../limits.js";
 import { RpcStatus, StatusCode } from "../rpc.js";
 import { connectionIdentity } from "../tls/connection-identity.js";
+import { clientConnectionOf } from "./client-connections.js";
 import { formatRemoteAddress } from "./remote-address.js";
 import type { HttpHandler } from "./server-contract.js";
 
@@ -34,7 +35,6 @@ interface ServerSessionDeps {
 
 export class ServerSession implements ConnectionOwner {
   readonly connection: Connection;
-  requestCount = 0;
   private readonly session: CallSession;
 
   constructor(
@@ -44,15 +44,22 @@ export class ServerSession implements ConnectionOwner {
     const { socket, service, holdBack, pool } = deps;
     const peer = formatRemoteAddress(socket);
     const identity = connectionIdentity(socket);
+    const client = clientConnectionOf(socket);
     this.connection = new Connection(options, { socket, owner: this, pool });
-    this.session = { service, connection: this.connection, peer, identity, holdBack, pool };
+    this.session = { service, connection: this.connection, peer, identity, client, holdBack, pool };
+  }
+
+  get requestCount(): number {
+    return this.session.client?.calls ?? 0;
   }
 
   request(stream: Stream, head: RequestHead, endStream: boolean): StreamHandler | undefined {
-    this.requestCount++;
+    const { client } = this.session;
+    if (client !== undefined) client.calls++;
     stream.countedBytes = http2Limits.streamBytes + head.sizeBytes;
     this.connection.account.count(MemoryUse.Streams, stream.countedBytes);
     if (isGrpc(head.contentType)) return this.call(stream, head, endStream);
+    if (client?.protocol === "grpc") client.protocol = "http";
     const exchange = new HttpExchange(head, { connection: this.connection, stream });
     exchange.start(this.deps.http, endStream, this.deps.failed);
     return exchange;

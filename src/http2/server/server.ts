@@ -17,6 +17,7 @@ import { paceRequests, serveInOrder } from "../http/http1-requests.js";
 import { offerWebSockets, upgradeOnlyToWebSockets } from "../http/web-socket.js";
 import { http2Limits } from "../limits.js";
 import { ServerTls } from "../tls/server-tls.js";
+import { type ClientConnection, ClientConnections, clientConnectionOf } from "./client-connections.js";
 import { HeldBackAddresses } from "./held-back.js";
 import {
   countConnection,
@@ -48,6 +49,7 @@ export class GrpcServer {
   private readonly listener: Server;
   /** Gets the TLS connections of `listener`. */
   private readonly tls: ServerTls | undefined;
+  private readonly clients: ClientConnections;
   private stopSweeps: (() => void) | undefined;
   private stopSamples: (() => void) | undefined;
   private draining = false;
@@ -59,6 +61,7 @@ export class GrpcServer {
     private readonly options: GrpcServerOptions,
     private readonly deps: { readonly log: Logger; readonly memory: Pick<Memory, "budget" | "pool"> },
   ) {
+    this.clients = options.connections ?? new ClientConnections();
     const headersTimeout = http2Limits.handshakeTimeoutMs;
     this.http1 = createHttpServer(
       // There is no time limit for a body, which can be a stream of requests (/v3/watch), nor for the next request.
@@ -168,6 +171,8 @@ export class GrpcServer {
   }
 
   private noteAnswer(response: ServerResponse): void {
+    const client = clientConnectionOf(response.req.socket);
+    if (client !== undefined) client.calls++;
     if (this.draining) endWith(response);
     this.http1Answers.add(response);
     response.once("close", () => this.http1Answers.delete(response));
@@ -263,24 +268,29 @@ export class GrpcServer {
   }
 
   private openHttp1(socket: Socket): void {
-    this.admit(socket, () => socket.destroy());
+    this.admit(socket, "http", () => socket.destroy());
     this.http1.emit("connection", socket);
   }
 
-  /** Opens the memory account of a client. */
-  private admit(socket: Socket, close: (reason: string) => void): void {
+  /** Lists the connection of a client, and opens its memory account. */
+  private admit(
+    socket: Socket,
+    protocol: ClientConnection["protocol"],
+    close: (error: ConnectionError) => void,
+  ): void {
     if (this.options.endpoint === "peer") return;
+    this.clients.add(socket, protocol, () =>
+      close(new ConnectionError(ErrorCode.NoError, "closed by an administrator")),
+    );
     openAccount(socket, this.deps.memory.budget, (reason) => {
       const fields = { "remote-addr": formatRemoteAddress(socket), reason };
       this.deps.log.warn(caller, "closed a connection because memory is nearly exhausted", fields);
-      close(reason);
+      close(new ConnectionError(ErrorCode.EnhanceYourCalm, reason));
     });
   }
 
   private openSession(socket: Socket): void {
-    const close = (reason: string): void =>
-      session.connection.fail(new ConnectionError(ErrorCode.EnhanceYourCalm, reason));
-    this.admit(socket, close);
+    this.admit(socket, "grpc", (error) => session.connection.fail(error));
     noteSpeaking(socket);
     const { options } = this;
     const { remoteAddress } = socket;

@@ -92,6 +92,10 @@ export class LeaseRouter implements Leases {
     return this.deps.core.state.leases.count;
   }
 
+  has(id: LeaseId): boolean {
+    return this.deps.core.state.leases.find(id) !== undefined;
+  }
+
   countKeys(id: LeaseId): number {
     return this.deps.core.state.leases.find(id)?.keyCount ?? 0;
   }

@@ -35,7 +35,7 @@ test.each([
   const clock = new HandClock();
   const busy = new BusyNames(clock);
   busy.busiest();
-  busy.count(utf8Bytes(key), anonymous, "[::1]:77");
+  busy.count(utf8Bytes(key), anonymous, "[::1]:77", "KV/Range");
   clock.ms += 2_000;
   expect(busy.busiest().prefixes).toMatchObject([{ name: utf8Bytes(prefix) }]);
 });
@@ -44,10 +44,10 @@ test("names are counted from the first question, as requests a second since the 
   const clock = new HandClock();
   const busy = new BusyNames(clock);
   expect(busy.isCounting).toBe(false);
-  expect(busy.busiest()).toEqual({ prefixes: [], users: [], addresses: [] });
+  expect(busy.busiest()).toEqual({ prefixes: [], users: [], addresses: [], calls: [] });
   for (let request = 0; request < 30; request++)
-    busy.count(utf8Bytes(`/jobs/${request}`), alice, "10.0.0.5:4242");
-  busy.count(utf8Bytes("greeting"), anonymous, "[::1]:77");
+    busy.count(utf8Bytes(`/jobs/${request}`), alice, "10.0.0.5:4242", "KV/Put");
+  busy.count(utf8Bytes("greeting"), anonymous, "[::1]:77", "KV/Range");
   clock.ms += 2_000;
   const expected = {
     prefixes: [
@@ -58,6 +58,10 @@ test("names are counted from the first question, as requests a second since the 
     addresses: [
       { name: utf8Bytes("10.0.0.5"), requestsPerSecond: 15 },
       { name: utf8Bytes("[::1]"), requestsPerSecond: 0.5 },
+    ],
+    calls: [
+      { name: utf8Bytes("KV/Put"), requestsPerSecond: 15 },
+      { name: utf8Bytes("KV/Range"), requestsPerSecond: 0.5 },
     ],
   };
   expect(busy.busiest()).toEqual(expected);
@@ -73,8 +77,8 @@ test("one busy prefix is found among more names than a member remembers", () => 
   const busy = new BusyNames(clock);
   busy.busiest();
   for (let request = 0; request < 20 * loadLimits.busyNamesMax; request++) {
-    busy.count(utf8Bytes(`/${request}/a`), anonymous, "[::1]:77");
-    if (request % 10 === 0) busy.count(utf8Bytes("/busy/a"), anonymous, "[::1]:77");
+    busy.count(utf8Bytes(`/${request}/a`), anonymous, "[::1]:77", "KV/Range");
+    if (request % 10 === 0) busy.count(utf8Bytes("/busy/a"), anonymous, "[::1]:77", "KV/Range");
   }
   clock.ms += 1_000;
   const { prefixes } = busy.busiest();

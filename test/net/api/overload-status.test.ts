@@ -44,6 +44,7 @@ test("only root sees the busiest users", async () => {
     prefixes: [],
     addresses: [],
     users: [{ name: Buffer.from("payroll"), requestsPerSecond: 5 }],
+    calls: [],
   });
   const seenBy = async (user: string) =>
     (await cluster.client({ auth: { user, password: "pw" } }).load.member()).busyUsers;

@@ -69,6 +69,7 @@ export class MemberServer {
       // A standby asks for none of these.
       measured: undefined as never,
       certificates: undefined as never,
+      connections: undefined as never,
       timers: { heartbeatMs, electionTicks },
       peerExposure: async () => undefined,
       safeguards: () => undefined,

@@ -3,6 +3,7 @@ import { type MetricCatalogue, metricCatalogue } from "../../../src/base/etcd/me
 import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
 import { silentLogger } from "../../../src/base/logger.js";
 import { seededRandom } from "../../../src/base/prng.js";
+import { ClientConnections } from "../../../src/http2/server/client-connections.js";
 import type { ExtensionContext } from "../../../src/server/extension.js";
 import { extensions } from "../../../src/server/extensions.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
@@ -25,6 +26,7 @@ export function testContext(): ExtensionContext {
     timers: { heartbeatMs: 100, electionTicks: 10 },
     peerExposure: async () => undefined,
     certificates: new CertificateInventory({ registry, logger: silentLogger, nowMs: Date.now }),
+    connections: new ClientConnections(),
     safeguards: () => undefined,
     disk: async () => ({ sizeBytes: 0, freeBytes: 0 }),
     mapError: unexpected,

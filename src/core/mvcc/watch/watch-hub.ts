@@ -82,6 +82,10 @@ export class WatchHub implements StreamHub {
     return this.delivered;
   }
 
+  get openStreams(): ReadonlySet<WatchStream> {
+    return this.streams;
+  }
+
   get streamCount(): number {
     return this.streams.size;
   }

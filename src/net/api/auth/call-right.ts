@@ -85,6 +85,10 @@ export class CallRight implements Disposable {
     this.settle(this.recordsNow());
   }
 
+  get userName(): string | undefined {
+    return this.login?.name;
+  }
+
   /** True from a change that may concern this call until the end of its `review`. It is read for each event. */
   get isInDoubt(): boolean {
     if (this.epoch === this.deps.member.gate.authEpoch && this.state === "holds") return false;

@@ -205,6 +205,7 @@ export class CallerCheck {
     let identity: Identity = anonymous;
     try {
       if (row.needs.caller !== "nothing") identity = known ?? identification.of(call);
+      if (identity.kind === "user" && call.connection !== undefined) call.connection.user = identity.name;
       if (member.access.auth.enabled) this.check(request, identity);
     } catch (error) {
       refused?.({ row, request, call, identity }, error);

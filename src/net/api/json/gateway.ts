@@ -96,6 +96,7 @@ async function serve(
     admitted,
     refusedName,
   });
+  if (call.connection !== undefined) call.connection.protocol = admitted.openWebSocket ? "websocket" : "json";
   const decode = (bytes: Uint8Array): unknown => {
     checkMessageSize(bytes.length, receiveBytesMax);
     call.countReceived(bytes.length);

@@ -17,6 +17,7 @@ import {
   StatusCode,
 } from "../../../http2/rpc.js";
 import { cancelledStatus, ServedCall } from "../../../http2/served-call.js";
+import { clientConnectionOf } from "../../../http2/server/client-connections.js";
 import { formatRemoteAddress } from "../../../http2/server/remote-address.js";
 import type { HttpRequest, HttpResponse } from "../../../http2/server/server-contract.js";
 import { connectionIdentity } from "../../../http2/tls/connection-identity.js";
@@ -115,6 +116,10 @@ export class JsonCall<Response> extends ServedCall implements CallContext, Respo
 
   get account(): MemoryAccount {
     return this.options.account;
+  }
+
+  get connection(): CallContext["connection"] {
+    return clientConnectionOf(this.request.socket);
   }
 
   get certificate(): CallContext["certificate"] {

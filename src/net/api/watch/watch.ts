@@ -43,6 +43,7 @@ import type { AdmitCaller, BidiService, ServiceMethod } from "../service.js";
 import { keepOnly } from "./lost-watches.js";
 import { sendFragments, sendWhole, type WatchResponseBytes } from "./watch-long.js";
 import { WatchMemory } from "./watch-memory.js";
+import { Watcher } from "./watcher.js";
 
 export interface WatchOptions {
   /** --watch-progress-notify-interval in ms; at least limits.watchProgressMsMin. */
@@ -118,6 +119,7 @@ const refusalReasons: Readonly<Record<WatchRefusal, string>> = {
 
 class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
   private readonly stream: WatchStream;
+  private readonly watcher: Watcher;
   private readonly eventsSent: Counter;
   private waiting: Promise<void> | undefined;
   /** The part of the backlog that belongs to this call. */
@@ -144,6 +146,7 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
     this.memory = new WatchMemory(deps.call.account);
     this.eventsSent = deps.registry.counter("etcd_debugging_mvcc_events_total");
     this.stream = deps.member.keys.watch(this);
+    this.watcher = new Watcher(this.stream, deps);
     this.openedRevision = deps.member.header().revision;
     deps.right.watches = {
       keepOnly: (mayRead) => keepOnly(this.stream, mayRead, (id, reason) => this.cancel(id, reason)),
@@ -193,6 +196,7 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
   }
 
   events(watch: Watch, events: EncodedEvents | LongEvents, revision: Revision): boolean {
+    this.watcher.lastServed = watch;
     if (events instanceof LongEvents) {
       this.waitFor(this.sendLong(watch, events, revision));
       return false;
@@ -358,10 +362,12 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
 
   /** Resumes the event stream when `room` resolves. */
   private waitFor(room: Promise<void>): void {
+    this.watcher.waits();
     this.waiting = room.then(
       () => {
         this.waiting = undefined;
         this.clearBacklog();
+        this.watcher.resumes();
         this.stream.resume();
       },
       // The call is over. Its requests end too, and then `run` closes the event stream.

@@ -1,0 +1,12 @@
+import { expect, test } from "vitest";
+import { finish } from "../../../src/base/async/steps.js";
+import { LeaseHolders } from "../../../src/extensions/clients/lease-holders.js";
+
+test("ended leases are forgotten while nobody asks, so they cannot fill the memory", () => {
+  const holders = new LeaseHolders();
+  const leases = { has: (lease: bigint) => lease < 100n };
+  for (let lease = 0n; lease < 100_000n; lease++) holders.renewed(lease, 1, leases);
+  expect(holders.size).toBeLessThan(300);
+  holders.renewed(7n, 2, leases);
+  expect(Object.fromEntries(finish(holders.counts(leases)))).toEqual({ 1: 99, 2: 1 });
+});
