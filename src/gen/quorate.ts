@@ -211,6 +211,8 @@ export interface BackupCheckResponse {
     | undefined;
   /** Why it cannot. Empty if it can, or has no --backup-dir. */
   problem: string;
+  /** Its --backup-dir, as a URL or an absolute path. Empty if it has none. */
+  location?: string | undefined;
 }
 
 export interface ClientListRequest {
@@ -2410,7 +2412,7 @@ export const BackupCheckRequest: MessageFns<BackupCheckRequest> = {
 };
 
 function createBaseBackupCheckResponse(): BackupCheckResponse {
-  return { header: undefined, problem: "" };
+  return { header: undefined, problem: "", location: undefined };
 }
 
 export const BackupCheckResponse: MessageFns<BackupCheckResponse> = {
@@ -2420,6 +2422,9 @@ export const BackupCheckResponse: MessageFns<BackupCheckResponse> = {
     }
     if (message.problem !== "") {
       writer.uint32(18).string(message.problem);
+    }
+    if (message.location !== undefined) {
+      writer.uint32(26).string(message.location);
     }
     return writer;
   },
@@ -2451,6 +2456,14 @@ export const BackupCheckResponse: MessageFns<BackupCheckResponse> = {
             }
 
             message.problem = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.location = reader.string();
             continue;
           }
         }

@@ -99,7 +99,7 @@ export class Maintenance {
 
   /**
    * Has one member try now whether it can save backups, which takes up to 8 s. `problem` is empty if it can, or has no `--backup-dir`.
-   * Works without a leader. The default deadline is 15 s. Errors: Unimplemented from etcd, and from release 0.7.
+   * `location` is that flag. Works without a leader. The default deadline is 15 s. Errors: Unimplemented from etcd, and from release 0.7.
    */
   checkBackups(options: EndpointCallOptions = {}): Promise<BackupCheckResponse> {
     return this.connection.unary(

@@ -1,5 +1,6 @@
 /** Backups of the cluster: snapshots, and the log between them (backups.ts). */
 
+import { resolve } from "node:path";
 import { durationFlag, textFlag, uintFlag } from "../../base/flags/flag-spec.js";
 import { silentLogger } from "../../base/logger.js";
 import { parseTime, timeExamples } from "../../base/text/parse-time.js";
@@ -15,6 +16,7 @@ import { openBackups } from "./open-backups.js";
 import { openConfigured, refuseMistyped, tryOpening } from "./open-configured.js";
 import { awaitingCheck, openReplacement } from "./open-replacement.js";
 import type { ReplacementCheck } from "./replacement.js";
+import { isUrl } from "./storage/object-store.js";
 
 export const archives: Extension = {
   flags: {
@@ -83,7 +85,9 @@ export const archives: Extension = {
       });
     return async (context): Promise<ExtensionInstance> => {
       let backups: Backups | undefined;
-      const methods: ExtensionInstance["methods"] = ({ member }) => [checkMethod(member, () => backups)];
+      const methods: ExtensionInstance["methods"] = ({ member }) => [
+        checkMethod(member, location, () => backups),
+      ];
       if (location === "") return { methods };
       await refuseMistyped(location, context.logger);
       const archive = await openConfigured(location, { recipientsFile }, context.memory.pool);
@@ -108,13 +112,18 @@ export const archives: Extension = {
   },
 };
 
-function checkMethod(member: Member, backups: () => Backups | undefined): ServiceMethod {
+function checkMethod(member: Member, flag: string, backups: () => Backups | undefined): ServiceMethod {
+  const location = flag === "" || isUrl(flag) ? flag : resolve(flag);
   return unary(BackupsDefinition, "backupCheck", {
     json: ["backup/check"],
     needs: { voter: false, caller: "admin", permissions: "stored" },
     effect: "read",
     recheck: "never",
     logged: "refusals",
-    handle: async () => ({ problem: (await backups()?.check()) ?? "", header: generatedHeader(member) }),
+    handle: async () => ({
+      problem: (await backups()?.check()) ?? "",
+      location,
+      header: generatedHeader(member),
+    }),
   });
 }
