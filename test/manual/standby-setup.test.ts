@@ -22,10 +22,7 @@ function restarter(folder: string, dataDir: string): () => Promise<unknown> {
   onTestFinished(async () => void (await member?.kill()));
   return async () => {
     await member?.kill();
-    const settings = Object.entries(readVariables(join(folder, "../../members.env")));
-    const env = Object.fromEntries(
-      settings.map(([name, value]) => [name, value.replace("/etc/quorate", folder)]),
-    );
+    const env = readVariables(join(folder, "../../members.env"));
     // A write at the standby would then reach the primary.
     member = startFromFolder(folder, dataDir, { ...env, ETCD_STANDBY_FORWARD: "true" });
     return untilReady(member);

@@ -1,9 +1,14 @@
 /** The files of a Compose project. They are written once, and then belong to the operator. */
 import { basename, resolve } from "node:path";
 import { quorateVersion } from "../../base/etcd/version.js";
+import { identityVariable } from "../commands/backups/restore-flags.js";
 import type { Draft, Owner } from "./draft.js";
 import { bucketOf, endpointsOf, folderOf, type Host, type Plan } from "./plan.js";
+import { backupKeyFile } from "./secrets.js";
 import { installedFolder } from "./settings.js";
+
+/** Where a member's container has its volume. */
+export const composeVolume = "/var/lib/etcd";
 
 function currentUser(): Owner {
   return { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
@@ -27,7 +32,7 @@ export function addComposeProject(draft: Draft, plan: Plan): void {
   const member = (host: Host): string => `  "${host.name}":
     <<: *member
     env_file: [${folderOf(host)}/settings.env, bucket.env, members.env]
-    volumes: ["${host.name}:/var/lib/etcd", "./${folderOf(host)}:${installedFolder}:ro"${backups}]
+    volumes: ["${host.name}:${composeVolume}", "./${folderOf(host)}:${installedFolder}:ro"${backups}]
 `;
   draft.add(
     "compose.yaml",
@@ -64,6 +69,7 @@ ${plan.hosts.map(member).join("")}  # Runs one command as the cluster's user roo
       ETCDCTL_CACERT: ca.crt
       ETCDCTL_CERT: root.crt
       ETCDCTL_KEY: root.key
+      ${identityVariable}: ${backupKeyFile}
   # Runs "quorate setup", and is the only service that sees the keys of the CAs: docker compose run --rm setup renew
   setup:
     image: \${IMAGE}

@@ -14,7 +14,7 @@
 import { assert } from "../../base/assert.js";
 import { writePkcs12 } from "../../tls/pkcs12.js";
 import { addCa, type Ca, cas, certificateOf, type Leaf, privateKeyOf } from "./certificates.js";
-import { addComposeProject, memberUser } from "./compose-project.js";
+import { addComposeProject, composeVolume, memberUser } from "./compose-project.js";
 import type { Draft } from "./draft.js";
 import { generationFile } from "./history.js";
 import { installScript } from "./install-script.js";
@@ -25,11 +25,20 @@ import { planFile, planText } from "./plan-file.js";
 import { noteHost, noteSerial, revokeFormerHosts } from "./revocations.js";
 import { bundleOf, replaceSecrets } from "./rotation.js";
 import { addBackupKey, backupKeyFile, newPassword, newTag, passwordFile, passwordHashOf } from "./secrets.js";
-import { addClientSettings, addMemberSettings, recipientsFile, revocationFile } from "./settings.js";
+import {
+  addAdminSettings,
+  addClientSettings,
+  addMemberSettings,
+  auditSettings,
+  recipientsFile,
+  revocationFile,
+  stateDirectory,
+} from "./settings.js";
 
 export const rootPair = "admin/root";
 /** The prefix of a member's user name. No application's name has spaces, so a member's certificate never has an application's rights. */
 export const memberPrefix = "quorate member ";
+const ownSettingsHead = "# Your settings for all members, such as ETCD_QUOTA_BACKEND_BYTES=4294967296.\n";
 
 /** Creates the CAs and root's password, only for a new cluster. If one of them is lost later, a new one would not replace it. */
 export function addSecrets(draft: Draft): void {
@@ -37,6 +46,11 @@ export function addSecrets(draft: Draft): void {
   const clusterTag = newTag();
   for (const ca of cas) addCa(draft, ca, clusterTag);
   draft.add(passwordFile, newPassword());
+}
+
+/** Only for a new cluster, so that an upgrade changes no member. All hosts get members.env, also later ones. */
+export function addAuditLog(draft: Draft, { isCompose }: Plan): void {
+  draft.add("members.env", ownSettingsHead + auditSettings(isCompose ? composeVolume : stateDirectory));
 }
 
 /** Adds the backup settings and keys to a cluster that has had no backups. */
@@ -50,7 +64,7 @@ export function addBackups(draft: Draft, bucketSettings: string | undefined): vo
 export function addFolders(draft: Draft, plan: Plan, renewal: Renewal): void {
   cleanOwnSettings(draft, plan);
   addCertificates(draft, plan, renewal);
-  draft.add("members.env", "# Your settings for all members, such as ETCD_QUOTA_BACKEND_BYTES=4294967296.\n");
+  draft.add("members.env", ownSettingsHead);
   const passwordHash = passwordHashOf(draft, `${folderOf(plan.hosts[0]!)}/${passwordFile}`);
   for (const host of plan.hosts) {
     addHost(draft, plan, host);
@@ -137,9 +151,8 @@ function addServiceFiles(draft: Draft, plan: Plan, folder: string): void {
 function addAdmin(draft: Draft, plan: Plan): void {
   addBundle(draft, plan, "admin", "ca");
   addBrowserFile(draft);
-  const hasBucket = bucketOf(plan) !== undefined;
   if (plan.isCompose) addAdminVolume(draft, plan);
-  else addClientSettings(draft, "admin.env", plan, { pair: rootPair, hasBucket });
+  else addAdminSettings(draft, plan, { pair: rootPair, backupKeyFile });
 }
 
 function addAdminVolume(draft: Draft, plan: Plan): void {
@@ -171,7 +184,7 @@ export function addApp(draft: Draft, plan: Plan, name: string): void {
 
 function addAppFiles(draft: Draft, plan: Plan, name: string): void {
   addBundle(draft, plan, `apps/${name}`, "ca");
-  addClientSettings(draft, `apps/${name}/client.env`, plan, { pair: "client", hasBucket: false });
+  addClientSettings(draft, `apps/${name}/client.env`, plan, "client");
 }
 
 function addBundle(draft: Draft, plan: Plan, folder: string, ca: Ca): void {

@@ -2,14 +2,17 @@
 import { isIP } from "node:net";
 import { posix, resolve } from "node:path";
 import { shell } from "../../base/text/printed-text.js";
+import { identityVariable } from "../commands/backups/restore-flags.js";
 import { badArguments } from "../failure.js";
 import type { CliHost } from "../host.js";
 import type { Draft } from "./draft.js";
 import { readEnvFile } from "./env-file.js";
-import { endpointsOf, type Host, type Plan, urlOf } from "./plan.js";
+import { bucketOf, endpointsOf, type Host, type Plan, urlOf } from "./plan.js";
 
 /** Where a member finds the files of its folder. */
 export const installedFolder = "/etc/quorate";
+/** systemd creates it for the member's user before each start. */
+export const stateDirectory = "/var/lib/quorate";
 export const recipientsFile = "backup-recipients.txt";
 /** The revocation lists of both CAs. */
 export const revocationFile = "revoked.crl";
@@ -58,13 +61,17 @@ ETCD_ENABLE_DASHBOARD=true
   keepCurrent(draft, path, members);
 }
 
+/** The log shares the disk with the data, so it is smaller than by default. */
+export function auditSettings(directory: string): string {
+  return `# The audit log tells "quorate history" who changed a key. It takes up to 250 MiB on each host.
+ETCD_AUDIT_LOG=${directory}/audit.log
+ETCD_AUDIT_LOG_FILE_BYTES=${50 * 2 ** 20}
+ETCD_AUDIT_LOG_KEEP=4
+`;
+}
+
 /** Writes a file for a shell to source. `pair` is the path of certificate and key from there, without the ending. */
-export function addClientSettings(
-  draft: Draft,
-  path: string,
-  plan: Plan,
-  { pair, hasBucket }: { readonly pair: string; readonly hasBucket: boolean },
-): void {
+export function addClientSettings(draft: Draft, path: string, plan: Plan, pair: string): void {
   const endpoints = `export ETCDCTL_ENDPOINTS='${endpointsOf(plan).join()}'`;
   const trust = (file: string): string => `export ETCDCTL_CACERT="\${quorate_file%/*}/${file}"`;
   // The copy beside the certificate has both CAs during a rotation, and the original only the new one.
@@ -80,11 +87,24 @@ export ETCDCTL_CERT="\${quorate_file%/*}/${pair}.crt"
 export ETCDCTL_KEY="\${quorate_file%/*}/${pair}.key"
 `,
   );
-  if (hasBucket)
-    appendUnless(draft, path, "bucket.env", `set -a; . "\${quorate_file%/*}/bucket.env"; set +a\n`);
   keepCurrent(draft, path, endpoints);
   // 0.6.0 has named the original.
   replaceLine(draft, path, (line) => line === trust("ca.crt"), [bundle]);
+}
+
+/** Writes admin.env: the settings of a client, and what reads the backups. The cluster itself says where they are. */
+export function addAdminSettings(
+  draft: Draft,
+  plan: Plan,
+  { pair, backupKeyFile }: { readonly pair: string; readonly backupKeyFile: string },
+): void {
+  const path = "admin.env";
+  const beside = (file: string): string => `"\${quorate_file%/*}/${file}"`;
+  addClientSettings(draft, path, plan, pair);
+  if (bucketOf(plan) !== undefined)
+    appendUnless(draft, path, "bucket.env", `set -a; . ${beside("bucket.env")}; set +a\n`);
+  if (plan.backups !== undefined)
+    appendUnless(draft, path, identityVariable, `export ${identityVariable}=${beside(backupKeyFile)}\n`);
 }
 
 export function setSetting(draft: Draft, path: string, variable: string, value: string): void {

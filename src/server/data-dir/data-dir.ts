@@ -48,7 +48,7 @@ export function prepareDataDir(dataDir: string, log: Logger): DataDirState {
   // The member repeats an agreed restore by itself.
   if (existsSync(join(dataDir, agreementFile))) removeUnfinishedRestores(dataDir);
   for (const name of readdirSync(dataDir).sort()) {
-    if (name.startsWith(keptPrefix) || name.startsWith(agreementFile)) continue;
+    if (name.startsWith(keptPrefix) || name.startsWith(agreementFile) || name.endsWith(".log")) continue;
     if (["member", "member.replaced", givenUpFolder, "fixtures", folderOfVolume].includes(name)) continue;
     log.warn("server/data-dir", "found invalid file under data directory", {
       filename: name,

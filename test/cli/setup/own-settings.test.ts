@@ -1,7 +1,9 @@
 /** If this fails, a directory as people save, type or clone it gives the hosts other files than a clean one, or loses its history. */
-import { appendFileSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
+import { readVariables } from "../../support/processes/setup-cluster.js";
+import { contentsOf } from "./files.js";
 import { at, bucket, directory, hosts, read, refuses, succeeds, useNewDirectory } from "./offline.js";
 
 beforeEach(useNewDirectory);
@@ -18,7 +20,7 @@ test.for([
 });
 
 test.for([
-  ["members.env", "ETCD_LOG_LEVEL=warn # quiet", "members.env: line 2 has a comment"],
+  ["members.env", "ETCD_LOG_LEVEL=warn # quiet", "members.env: line 6 has a comment"],
   ["hosts/10.0.0.1/settings.env", "--log-level=warn", "is no NAME=VALUE"],
   ["bucket.env", "AWS_SECRET_ACCESS_KEY=new$(id)", "bucket.env: line 3 means something else to a shell"],
   ["history", "<<<<<<< HEAD", "history is damaged"],
@@ -43,4 +45,34 @@ test("a clone with Windows line ends is the same version, and keeps its history"
   expect([read("history"), read("hosts/10.0.0.1/install")]).toEqual([history, install]);
   await succeeds("renew", "--force");
   expect(read("history").startsWith(history)).toBe(true);
+});
+
+test.for([
+  ["10.0.0.1", "/var/lib/quorate"],
+  ["--compose", "/var/lib/etcd"],
+] as const)(
+  "a new cluster gets a bounded audit log, and an existing one does not: %s",
+  async ([where, folder]) => {
+    rmSync(directory, { recursive: true });
+    await succeeds("cluster", where);
+    const settings = readVariables(at("members.env"));
+    expect(settings.ETCD_AUDIT_LOG).toBe(`${folder}/audit.log`);
+    const files = Number(settings.ETCD_AUDIT_LOG_KEEP) + 1;
+    expect(files * Number(settings.ETCD_AUDIT_LOG_FILE_BYTES)).toBe(250 * 2 ** 20);
+    rmSync(at("members.env"));
+    await succeeds("cluster", where);
+    await succeeds("renew");
+    expect(Object.values(contentsOf(directory)).join()).not.toContain("AUDIT");
+  },
+);
+
+test("admin.env names the key of the backups, also one that an earlier release has written", async () => {
+  rmSync(directory, { recursive: true });
+  await succeeds("cluster", "10.0.0.1", "--backup-dir=/mnt/backups");
+  const line = /^export QUORATE_BACKUP_KEY_FILE=".*\/backup-key.txt"\n/m;
+  const current = read("admin.env");
+  expect(current).toMatch(line);
+  writeFileSync(at("admin.env"), current.replace(line, ""));
+  await succeeds("renew");
+  expect(read("admin.env")).toBe(current);
 });

@@ -33,7 +33,7 @@ describe("the data directory", () => {
 
   test("is recognized if it has data of a member, and unknown files are logged", () => {
     mkdirSync(join(directory.path, "member"));
-    writeFileSync(join(directory.path, "notes.txt"), "");
+    for (const name of ["notes.txt", "audit.log"]) writeFileSync(join(directory.path, name), "");
     expect(prepareDataDir(directory.path, silentLogger)).toBe("member");
     expect(warningsOf(directory.path)).toEqual(["found invalid file under data directory"]);
   });

@@ -1,5 +1,5 @@
 /** A cluster from the files of `quorate setup`, on free loopback ports. Each member runs with the settings and files of its folder. */
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { run } from "../fakes/fake-host.js";
 import { freePortRow } from "../network/ports.js";
@@ -18,6 +18,8 @@ export interface ClientFiles {
 interface SetupOptions {
   /** Of the members. Default: three times 127.0.0.1. An IPv6 address has brackets. */
   readonly addresses?: readonly string[];
+  /** Further flags of `setup cluster`. */
+  readonly flags?: readonly string[];
 }
 
 interface StartOptions {
@@ -32,18 +34,20 @@ export function readVariables(file: string): Record<string, string> {
   return Object.fromEntries([...lines].map(([, name, value]) => [name, value]));
 }
 
-/** Starts the member of a folder, which stands for /etc/quorate. */
+/** Starts the member of a folder, which stands for /etc/quorate, as `dataDir` does for /var/lib/quorate. */
 export function startFromFolder(
   folder: string,
   dataDir: string,
   env: Readonly<Record<string, string>> = {},
 ): TestProcess {
-  const settings = Object.entries(readVariables(join(folder, "settings.env"))).map(([name, value]) => [
+  const files = ["settings.env", "members.env"].map((name) => join(folder, name)).filter(existsSync);
+  const variables: Record<string, string> = Object.assign({}, ...files.map(readVariables), env);
+  const settings = Object.entries(variables).map(([name, value]) => [
     name,
-    value.replace("/etc/quorate", folder),
+    value.replace("/etc/quorate", folder).replace("/var/lib/quorate", dataDir),
   ]);
   return new TestProcess(requireOurBinary().path, [], {
-    env: { ...Object.fromEntries(settings), ETCD_DATA_DIR: dataDir, ...env },
+    env: { ETCD_DATA_DIR: dataDir, ...Object.fromEntries(settings) },
   });
 }
 
@@ -68,11 +72,12 @@ export class SetupCluster implements AsyncDisposable {
   /** Runs `quorate setup cluster`, and starts no member. */
   static async write({
     addresses = ["127.0.0.1", "127.0.0.1", "127.0.0.1"],
+    flags = [],
   }: SetupOptions = {}): Promise<SetupCluster> {
     const port = await freePortRow(3 * addresses.length);
     const hosts = addresses.map((address, at) => `${address}:${port + 3 * at}`);
     const cluster = new SetupCluster(await makeTempDir("setup"), hosts);
-    await cluster.setup("cluster", ...hosts);
+    await cluster.setup("cluster", ...hosts, ...flags);
     return cluster;
   }
 

@@ -9,6 +9,9 @@ import { badArguments } from "../../failure.js";
 /** An idle cluster also writes to its archive, about every minute. The rest is for outages and for copies that lag. */
 export const backupAgeMsMax = 3_600_000;
 
+/** The --backup-identity-file of `history` and `undo`. etcdctl would warn of an unknown ETCDCTL_…, and a member of the flag's own name. */
+export const identityVariable = "QUORATE_BACKUP_KEY_FILE";
+
 export const targetFlags = [
   intFlag("to-revision", "restore the state before the next revision"),
   textFlag("to-time", `point-in-time recovery: restore the state at this time, such as ${timeExamples}`),

@@ -10,7 +10,7 @@ import { cas, renewCa } from "../../setup/certificates.js";
 import { addHosts, replaceHost } from "../../setup/change-hosts.js";
 import { inDirectory, readPlan, save } from "../../setup/directory.js";
 import type { Draft } from "../../setup/draft.js";
-import { addApp, addBackups, addFolders, addSecrets } from "../../setup/layout.js";
+import { addApp, addAuditLog, addBackups, addFolders, addSecrets } from "../../setup/layout.js";
 import { appSteps, clusterSteps, folderSteps, renewalSteps } from "../../setup/next-steps.js";
 import { requireOwnUsers } from "../../setup/own-users.js";
 import {
@@ -31,8 +31,8 @@ import { laterCommands, noArguments } from "./setup-later.js";
 const clusterCommand: Subcommand = {
   use: "cluster [options] <[name=]address[:port]>...",
   summary: "Writes the CAs, the secrets, a folder for each host, and the admin's environment",
-  description: `Writes the files of a self-managed cluster with mutual TLS, authentication, auto-compaction and the dashboard, for
-"setup apply" to install. It contacts no host. A second run adds only what is missing, such as a bucket.
+  description: `Writes the files of a self-managed cluster with mutual TLS, authentication, auto-compaction, an audit log and the dashboard,
+for "setup apply" to install. It contacts no host. A second run adds only what is missing, such as a bucket.
 
 An address is an IP address or a DNS name. The members are called m1, m2 and so on, unless you name them. Clients use the port,
 by default 2379. The next two ports are for peers and for metrics.`,
@@ -57,7 +57,10 @@ by default 2379. The next two ports are for peers and for metrics.`,
     const { host } = context;
     const wanted = wantedPlan(context);
     const isNew = draft.list(".").length === 0;
-    if (isNew) addSecrets(draft);
+    if (isNew) {
+      addSecrets(draft);
+      addAuditLog(draft, wanted);
+    }
     const before = isNew ? undefined : samePlan(draft, wanted);
     const plan = { ...(before ?? wanted), backups: wanted.backups };
     if (plan.backups !== undefined && before?.backups === undefined)

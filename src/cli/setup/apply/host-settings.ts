@@ -4,7 +4,7 @@ import type { Draft } from "../draft.js";
 import { readEnvFile, wordsIn } from "../env-file.js";
 import { folderOf, type Host } from "../plan.js";
 import { unreadRevocations } from "../revocations.js";
-import { installedFolder, revocationFile } from "../settings.js";
+import { installedFolder, revocationFile, stateDirectory } from "../settings.js";
 import { stagedFolder } from "./agent.js";
 import { textsIn } from "./host-report.js";
 import type { Inputs } from "./session.js";
@@ -14,7 +14,6 @@ export type Environment = ReadonlyMap<string, string>;
 const folderFiles = ["settings.env", "bucket.env", "members.env"];
 const defaultsFile = "/etc/default/quorate";
 /** systemd creates it before each start. */
-const stateDirectory = "/var/lib/quorate";
 const forcingFault =
   "with ETCD_FORCE_NEW_CLUSTER or its flag, the first member to start after a power failure would drop the others, and the writes that it lacks. " +
   'Remove it; if the quorum is lost, "quorate why" prints the command that forces one member';
@@ -62,6 +61,8 @@ export class HostSettings {
   staged(args: readonly string[] = wordsIn(this.next.get("DAEMON_ARGS") ?? "")): Inputs {
     const next = new Map(this.next);
     if (dataDirOf(next) === stateDirectory) next.set("ETCD_DATA_DIR", `${stagedFolder}/data`);
+    // That directory may not exist before the package is installed.
+    if (posix.dirname(next.get("ETCD_AUDIT_LOG") ?? "") === stateDirectory) next.delete("ETCD_AUDIT_LOG");
     const names = this.draft.filesIn(folderOf(this.host));
     const restage = (text: string): string =>
       text.replace(new RegExp(`${installedFolder}/([\\w.-]+)`, "g"), (path, name) =>

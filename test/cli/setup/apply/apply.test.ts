@@ -74,6 +74,15 @@ test("a dry run has the host check the new files with its own settings, and repo
   expect(args).toBe("--enable-pprof\0--name=a\0");
 });
 
+test("the audit log of a new cluster is not checked before the package has made its directory", async () => {
+  await succeeds("cluster", "10.0.0.1");
+  const requests = fakeHost({ check: new HostError("enough", false) });
+  await setup(["apply", "--dry-run"]);
+  const { environment } = requests.find(([verb]) => verb === "check")![1];
+  expect(environment).toContain("ETCD_AUDIT_LOG_KEEP=");
+  expect(environment).not.toContain("ETCD_AUDIT_LOG=");
+});
+
 test.for([
   ["ETCD_FORCE_NEW_CLUSTER=true", true],
   ['DAEMON_ARGS="--force-new-cluster"', true],
