@@ -16,8 +16,8 @@ test("each member answers for its own backup location, and its status has a fail
   await using client = connect({ endpoints: servers.flatMap(({ endpoints }) => endpoints) });
   const [working, broken, without] = servers.map(({ endpoints }) => ({ endpoint: endpoints[0]! }));
   const { maintenance } = client;
-  expect((await maintenance.checkBackups(working)).problem).toBe("");
-  expect((await maintenance.checkBackups(without)).problem).toBe("");
+  expect(await maintenance.checkBackups(working)).toMatchObject({ problem: "", location: path("backups") });
+  expect(await maintenance.checkBackups(without)).toMatchObject({ problem: "", location: "" });
   const { problem } = await maintenance.checkBackups(broken);
   expect(problem).toContain(path("file"));
   expect((await maintenance.status(broken)).troubles).toContainEqual({

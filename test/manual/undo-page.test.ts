@@ -1,5 +1,5 @@
 /** Types the two commands of docs/recover/undo.md at three members with TLS and logins, while another client keeps writing. */
-import { appendFileSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { connect, put } from "../../src/client/index.js";
@@ -7,19 +7,13 @@ import { jsonLines } from "../cli/history/printed.js";
 import { run } from "../support/fakes/fake-host.js";
 import { patienceMs } from "../support/patience.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
-import { type ClientFiles, SetupCluster, untilReady } from "../support/processes/setup-cluster.js";
+import { type ClientFiles, SetupCluster } from "../support/processes/setup-cluster.js";
 
 const page = readFileSync(join(repositoryRoot, "docs/recover/undo.md"), "utf8");
 const [find, undo] = [...page.matchAll(/^\$ quorate (.*)$/gm)].map(([, words]) => words!);
 
 test("two commands name a wrong delete and its user, and bring the keys back", async () => {
-  await using cluster = await SetupCluster.write();
-  for (const [at, host] of cluster.hosts.entries())
-    appendFileSync(
-      join(cluster.folderOf(host), "settings.env"),
-      `ETCD_AUDIT_LOG=${cluster.directory}/${at}.log\n`,
-    );
-  await Promise.all(cluster.hosts.map((host) => untilReady(cluster.startMember(host))));
+  await using cluster = await SetupCluster.start();
   const shop = await cluster.addApp("shop");
   const type = async ({ ca, cert, key }: ClientFiles, member: number, line: string) => {
     const environment = {

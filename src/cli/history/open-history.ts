@@ -14,10 +14,13 @@ import { merged } from "../exchange/merge.js";
 import { badArguments, cliError } from "../failure.js";
 import type { ChangeSource, RevisionPart } from "./change-source.js";
 import { ClusterChanges } from "./cluster-changes.js";
+import { CompactedHistory } from "./compacted-history.js";
 import { type ReadableKeys, readableKeys, spanOf } from "./readable-keys.js";
 
 export interface History extends ReadableKeys {
   readonly source: ChangeSource;
+  /** The revisions before `source.first`. Dispose of it after the last read. */
+  readonly compacted: CompactedHistory;
 }
 
 export const prefixFlag = switchFlag("prefix", "all keys that start with the given key");
@@ -36,7 +39,8 @@ export function namedKeys(key: string | undefined, flags: FlagValues): KeySpan |
 export async function openHistory(context: CommandContext, named: KeySpan | undefined): Promise<History> {
   const session = await context.session();
   const keys = named === undefined ? await readableKeys(session) : { spans: [named], isRestricted: false };
-  return { ...keys, source: await ClusterChanges.open(session.client(), keys.spans[0]!.key) };
+  const source = await ClusterChanges.open(session.client(), keys.spans[0]!.key);
+  return { ...keys, source, compacted: new CompactedHistory(context, source.first) };
 }
 
 /** The part of its keys that begins with `prefix`. There must be one. */
@@ -46,15 +50,27 @@ export function narrowed(history: History, prefix: Uint8Array): History {
 }
 
 /** The changes in all its spans, oldest first. Errors: those of the source. */
-export function changesOf({ source, spans }: History, from: bigint, to: bigint): AsyncIterable<RevisionPart> {
-  const streams = spans.map((span) => source.changes(span, from, to));
-  return merged(streams, (a, b) => a.revision < b.revision);
+export async function* changesOf(
+  { source, compacted, spans }: History,
+  from: bigint,
+  to: bigint,
+): AsyncGenerator<RevisionPart> {
+  const next = yield* compacted.changes(spans, from, to);
+  const streams = spans.map((span) => source.changes(span, next, to));
+  yield* merged(streams, (a, b) => a.revision < b.revision);
 }
 
-/** Errors: CliFailure unless the source has these revisions. */
-export function requireRevisions({ first, last }: ChangeSource, from: bigint, to: bigint): void {
+/** The runs of revisions down to `from` that can be read, the newest first. A run may be empty. */
+export async function* runsBack(
+  { source, compacted }: History,
+  from: bigint,
+): AsyncGenerator<readonly [from: bigint, to: bigint]> {
+  yield [from > source.first ? from : source.first, source.last];
+  yield* compacted.runsBack(from);
+}
+
+/** Errors: CliFailure unless these revisions have existed. */
+export function requireRevisions({ last }: ChangeSource, from: bigint, to: bigint): void {
   if (to > last) throw cliError(`there is no revision ${to}: the newest is ${last}`);
-  if (from < first && from > 1n)
-    throw cliError(`revision ${from} is compacted: the history begins at revision ${first}`);
-  if (from < first) throw cliError(`the history begins at revision ${first}`);
+  if (from < 2n) throw cliError("the history begins at revision 2");
 }

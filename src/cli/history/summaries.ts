@@ -4,7 +4,7 @@ import type { ChangeKind } from "../../base/exchange/verdict.js";
 import { printableName } from "../../base/go/format.js";
 import { strictText } from "../../base/text/readable-text.js";
 import type { KeyChange, RevisionPart } from "./change-source.js";
-import { changesOf, type History } from "./open-history.js";
+import { changesOf, type History, runsBack } from "./open-history.js";
 
 const firstWindowRevisions = 64n;
 /** Each window costs a watch, for which etcd takes 100 ms. */
@@ -77,7 +77,7 @@ export class Summary extends Tally {
 }
 
 export interface SummaryQuery {
-  /** The oldest revision. The source must have it. */
+  /** The oldest revision. */
   readonly from: bigint;
   readonly limit: number;
   /** Only revisions that deleted a key without a lease. */
@@ -90,16 +90,18 @@ export async function* newestSummaries(
   query: SummaryQuery,
 ): AsyncGenerator<readonly Summary[], void, undefined> {
   let { limit } = query;
-  let size = firstWindowRevisions;
-  for (let to = history.source.last; to >= query.from && limit > 0;) {
-    const from = to - size < query.from ? query.from : to - size + 1n;
-    const wanted = Math.min(limit, heldMax);
-    const found = await newestInWindow(history, { ...query, from, limit: wanted }, to);
-    if (found.length > 0) yield found;
-    limit -= found.length;
-    const next = (found.length === wanted ? found.at(-1)!.revision : from) - 1n;
-    size = (to - next) * (found.length === wanted ? 1n : windowGrowth);
-    to = next;
+  for await (const [first, last] of runsBack(history, query.from)) {
+    for (let [to, size] = [last, firstWindowRevisions]; to >= first;) {
+      const from = to - size < first ? first : to - size + 1n;
+      const wanted = Math.min(limit, heldMax);
+      const found = await newestInWindow(history, { ...query, from, limit: wanted }, to);
+      if (found.length > 0) yield found;
+      limit -= found.length;
+      if (limit === 0) return;
+      const next = (found.length === wanted ? found.at(-1)!.revision : from) - 1n;
+      size = (to - next) * (found.length === wanted ? 1n : windowGrowth);
+      to = next;
+    }
   }
 }
 

@@ -108,13 +108,13 @@ async function compareHash(
   );
 }
 
-class Replay {
+export class Replay {
   /** The record of the replication role, as of the last seal. */
   sealedRole: Uint8Array | undefined;
   lastIndex: Index = 0;
   timeMs: EpochMs | undefined;
   /** The last revision that is known to be the cluster's. */
-  private verified: Revision;
+  verified: Revision;
 
   /** `last`: the revision to stop at. */
   constructor(
@@ -137,7 +137,10 @@ class Replay {
     this.timeMs = timeMs;
     const reached = this.state.mvcc.revision;
     if (revision !== undefined && revision !== reached)
-      throw cannotFollow(`it leads to revision ${reached}, where the cluster had ${revision}`, this.verified);
+      throw new CannotFollow(
+        `it leads to revision ${reached}, where the cluster had ${revision}`,
+        this.verified,
+      );
     this.verified = revision ?? this.verified;
     this.seal();
     return true;
@@ -153,7 +156,7 @@ class Replay {
     }
     const begun = applier.begin(data, index, () => false);
     if (standby.replacement !== undefined)
-      throw cannotFollow(
+      throw new CannotFollow(
         `at entry ${index}, a full resync replaced the store with that of the primary`,
         before,
       );
@@ -170,9 +173,14 @@ class Replay {
   }
 }
 
-function cannotFollow(reason: string, lastGood: Revision): SnapshotError {
-  const advice = `--to-revision ${lastGood} restores the state before that`;
-  return new SnapshotError(`the archived log cannot be replayed to its end: ${reason}; ${advice}`);
+export class CannotFollow extends SnapshotError {
+  constructor(
+    readonly reason: string,
+    lastGood: Revision,
+  ) {
+    const advice = `--to-revision ${lastGood} restores the state before that`;
+    super(`the archived log cannot be replayed to its end: ${reason}; ${advice}`);
+  }
 }
 
 /** Errors: SnapshotError for a request of a newer release, whose effect would be missing. */

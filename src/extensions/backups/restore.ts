@@ -133,9 +133,13 @@ async function restoreState(
     return restored;
   } catch (error) {
     if (!(error instanceof SnapshotError) || isReplaying) throw error;
-    const problem = error.message.startsWith(snapshot) ? error.message : `${snapshot}: ${error.message}`;
-    throw new SnapshotError(`${problem}. Without this file, an older one is used`);
+    throw unusableSnapshot(snapshot, error);
   }
+}
+
+export function unusableSnapshot(path: string, { message }: SnapshotError): SnapshotError {
+  const problem = message.startsWith(path) ? message : `${path}: ${message}`;
+  return new SnapshotError(`${problem}. Without this file, an older one is used`);
 }
 
 function announce({ revision, timeMs, rough }: RestoreResult, logger: RestoreOptions["logger"]): void {

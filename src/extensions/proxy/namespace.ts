@@ -29,6 +29,8 @@ export class Namespace {
 
   /** Errors: RpcStatus for bytes that are no such message. */
   translation(rpcPath: MethodPath): Translation {
+    if (rpcPath === "/quorate.v1.Backups/BackupCheck")
+      return { request: refuseBackups, response: refuseBackups };
     const { input, output } = messagesOf(rpcPath);
     return {
       request: (bytes) => readable(() => rewritten(input, bytes, this.inside, true)),
@@ -55,6 +57,14 @@ export class Namespace {
 
   /** The keys of a lease can lie outside of the namespace. */
   private readonly outside: FieldRewrite = (_place, value) => this.prefix.strip(value);
+}
+
+/** `quorate undo` would take the keys in the backups, which have their whole names, for those of the namespace. */
+function refuseBackups(): never {
+  throw new RpcStatus(
+    StatusCode.FailedPrecondition,
+    "a proxy with a namespace does not show the backups; call a member",
+  );
 }
 
 /** The member's limit on nesting. Keys nested deeper would be left as they are. */

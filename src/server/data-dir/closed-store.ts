@@ -16,14 +16,10 @@ import { nodeClock } from "../process/node-clock.js";
 import { memoryOfProcess } from "../process/process-memory.js";
 
 /** Creates the store if there is none. Errors as `openRevisionStore`. */
-export async function withClosedStore<Result>(
-  directory: string,
-  logger: Logger,
-  use: (store: RevisionStore) => Promise<Result>,
-): Promise<Result> {
+export function openClosedStore(directory: string, logger: Logger): Promise<RevisionStore> {
   tryNativeCrc32c();
   const memory = memoryOfProcess();
-  const store = await openRevisionStore(
+  return openRevisionStore(
     directory,
     { blockCacheBytesMax: Math.min(limits.restoreCacheBytesMax, memory.shares.blockCacheBytesMax) },
     {
@@ -36,6 +32,14 @@ export async function withClosedStore<Result>(
       memory,
     },
   );
+}
+
+export async function withClosedStore<Result>(
+  directory: string,
+  logger: Logger,
+  use: (store: RevisionStore) => Promise<Result>,
+): Promise<Result> {
+  const store = await openClosedStore(directory, logger);
   try {
     return await use(store);
   } finally {

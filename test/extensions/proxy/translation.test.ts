@@ -35,6 +35,11 @@ describe("a request in a namespace", () => {
     expect([utf8Text(list.prefix), utf8Text(list.from)]).toEqual(["app/", ""]);
   });
 
+  test("for the location of the backups is refused, so that no undo takes their keys for those of the namespace", () => {
+    const { request } = namespace.translation("/quorate.v1.Backups/BackupCheck");
+    expect(() => request(emptyBytes)).toThrow("call a member");
+  });
+
   test("is translated at every depth, with its values as they were", () => {
     const value = newMessage(PutRequest, { key: utf8Bytes("a"), value: utf8Bytes("a") });
     const inner = newMessage(TxnRequest, { success: [{ request: { $case: "requestPut", value } }] });

@@ -6,6 +6,7 @@ import type { CommandContext, CommandSpec } from "../../command.js";
 import { messageBytes } from "../../exchange/calls.js";
 import { badArguments, CliFailure, cliError, ExitCode } from "../../failure.js";
 import { Authors } from "../../history/authors.js";
+import { backupFlags } from "../../history/compacted-history.js";
 import {
   changeFields,
   changeText,
@@ -30,7 +31,7 @@ export const historyCommand: CommandSpec = {
   use: "history [options] [revision] [key]",
   description: `Lists the changes of a key, of a prefix, or of all keys that the user may read. Each revision is one line, the newest first.
 Root also sees who made it, if the members have an audit log. With a revision, it shows that revision's changes with the old and
-new values. quorate undo reverts a revision.
+new values. quorate undo reverts a revision. Compacted revisions are read from the backups, by way of TMPDIR.
 
 An argument that is a number is a revision, unless it comes with --prefix or --is-key. With -w json, each line is a JSON object.`,
   examples: `  quorate history --prefix shop/ --deleted
@@ -42,6 +43,7 @@ An argument that is a number is a revision, unless it comes with --prefix or --i
     switchFlag("deleted", "list only the revisions that deleted a key without a lease"),
     textFlag("since", "list only the revisions since this time, or in this duration until now"),
     uintFlag("limit", "maximum number of revisions to list (0: all)", 20),
+    ...backupFlags,
   ],
   messageBytes,
   async run(context) {
@@ -58,10 +60,11 @@ An argument that is a number is a revision, unless it comes with --prefix or --i
     if (format !== "simple" && format !== "json")
       throw new CliFailure(ExitCode.BadFeature, "history prints only the formats simple and json");
     const history = await openHistory(context, named);
+    await using _ = history.compacted;
     if (history.isRestricted) host.error("Note: this covers only the keys that this user may read.\n");
-    if (!hasRevision) return list(context, history, sinceMs);
+    if (!hasRevision) return await list(context, history, sinceMs);
     if (named === undefined) await noteKeyOfName(context, positional[0]!);
-    return show(context, history, BigInt(positional[0]!));
+    return await show(context, history, BigInt(positional[0]!));
   },
 };
 
@@ -95,13 +98,12 @@ async function list(context: CommandContext, history: History, sinceMs: number |
   const { flags, host } = context;
   const session = await context.session();
   const { printer } = session;
-  const { source, spans } = history;
+  const { compacted, spans } = history;
   const authors = await Authors.open(session, spans.length === 1 ? spans[0] : undefined);
   const table = new SummaryTable(authors.hasLogs);
   const limit = flags.number("limit") || Infinity;
   const times = await readRevisionTimes(session);
-  const since = sinceMs === undefined ? 0n : firstSince(context, times, sinceMs);
-  const from = since > source.first ? since : source.first;
+  const from = sinceMs === undefined ? 0n : firstSince(context, times, sinceMs);
   const query = { from, limit, onlyDeletions: flags.bool("deleted") };
   let count = 0;
   for await (const summaries of newestSummaries(history, query)) {
@@ -127,9 +129,7 @@ async function list(context: CommandContext, history: History, sinceMs: number |
   noteUnread(context, authors);
   if (count === limit)
     host.error(`These are the newest ${limit}. --limit lists more, and --deleted only deletions.\n`);
-  else if (source.first > 2n && since < source.first)
-    host.error(`The history before revision ${source.first} is compacted.\n`);
-  else if (count === 0) host.error("No changes.\n");
+  else if (count === 0 && !compacted.hasHoles) host.error("No changes.\n");
 }
 
 async function show(context: CommandContext, history: History, revision: bigint): Promise<void> {

@@ -10,15 +10,17 @@ import { Spool } from "../../exchange/spool.js";
 import { Target } from "../../exchange/target.js";
 import { Writer } from "../../exchange/writer.js";
 import { type CliFailure, cliError, onlyArgument } from "../../failure.js";
+import { backupFlags } from "../../history/compacted-history.js";
 import { openHistory } from "../../history/open-history.js";
 import { RevisionList } from "../../history/revision-list.js";
 import { newestSummaries } from "../../history/summaries.js";
 import { UndoPlan } from "../../history/undo-plan.js";
 
 export const undeleteCommand: CommandSpec = {
-  use: "undelete <key>",
+  use: "undelete [options] <key>",
   description: `Writes a deleted key again, with the value that it had last. It is quorate undo for that key and the revision that deleted it.
 It refuses a key that had a lease, such as a lock, because that key would never expire.`,
+  flags: backupFlags,
   messageBytes,
   async run(context) {
     const key = argumentBytes(onlyArgument(context.positional, "undelete command needs one key"));
@@ -26,7 +28,8 @@ It refuses a key that had a lease, such as a lock, because that key would never 
     const refuse = (reason: string): CliFailure => cliError(`${printableName(key)} ${reason}`);
     if ((await client.kv.get(key, { countOnly: true })).count > 0n) throw refuse("exists");
     const history = await openHistory(context, oneKey(key));
-    const query = { from: history.source.first, limit: 1, onlyDeletions: false };
+    await using _ = history.compacted;
+    const query = { from: 0n, limit: 1, onlyDeletions: false };
     const [last] = (await Array.fromAsync(newestSummaries(history, query))).flat();
     if (last === undefined) throw refuse("has no history: it never existed, or a compaction has removed it");
     if (last.counts.delete === 0) throw refuse("exists");

@@ -8,6 +8,7 @@ import { Spool } from "../../exchange/spool.js";
 import { Target } from "../../exchange/target.js";
 import { Writer } from "../../exchange/writer.js";
 import { badArguments, CliFailure, cliError, ExitCode } from "../../failure.js";
+import { backupFlags } from "../../history/compacted-history.js";
 import { namedKeys, openHistory, prefixFlag } from "../../history/open-history.js";
 import { RevisionList } from "../../history/revision-list.js";
 import { UndoPlan } from "../../history/undo-plan.js";
@@ -19,6 +20,7 @@ export const undoCommand: CommandSpec = {
   use: "undo [options] <revision> [key]",
   description: `Reverts what a revision did: it writes deleted and changed keys as they were, and deletes created ones. quorate history finds
 the revision. A range such as 7-9 or a list such as 7,12 reverts several. With a key, it reverts only that key or prefix.
+A compacted revision is read from the backups.
 
 It shows the plan, and asks if its input is a terminal. It lists the keys that it leaves: those that had or have a lease, and
 those that have changed since, for which it exits with 7.
@@ -32,6 +34,7 @@ completes it. It prints the command that undoes it. A large revision needs twice
     switchFlag("dry-run", "list all that would be created, changed and deleted, and write nothing"),
     prefixFlag,
     { ...switchFlag("yes", "do not ask"), short: "y" },
+    ...backupFlags,
   ],
   drawsScreen: true,
   messageBytes,
@@ -58,7 +61,7 @@ completes it. It prints the command that undoes it. A large revision needs twice
       },
       { history, target, spool },
     );
-    await plan.make();
+    await plan.make().finally(() => history.compacted[Symbol.asyncDispose]());
     report.showPlan(plan);
     const asks = plan.size > 0 && host.inputIsTerminal && !report.isDryRun && !flags.bool("yes");
     if (asks && !(await agrees(host))) throw cliError("nothing was written");

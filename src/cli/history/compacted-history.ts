@@ -1,0 +1,86 @@
+/** The part of the history that the cluster has compacted. The backups, and the code that reads them, are not touched until it is needed. */
+import type { KeySpan } from "../../base/collections/key-interval.js";
+import { textFlag } from "../../base/flags/flag-spec.js";
+import type { CommandContext } from "../command.js";
+import { identityVariable } from "../commands/backups/restore-flags.js";
+import { CliFailure, cliError } from "../failure.js";
+import type { ArchivedChanges } from "./archived-changes.js";
+import { askBackupLocation } from "./backup-location.js";
+import type { RevisionPart } from "./change-source.js";
+import { ClusterChanges } from "./cluster-changes.js";
+
+export const backupFlags = [
+  textFlag("from", "directory or URL of the backups, for compacted revisions (default: ask the cluster)"),
+  textFlag(
+    "backup-identity-file",
+    `file with the age private keys of encrypted backups (default: $${identityVariable})`,
+  ),
+];
+
+/** A bucket gets the log every 4 s. */
+const patienceMs = 12_000;
+
+export class CompactedHistory implements AsyncDisposable {
+  /** True if `runsBack` has left revisions out, and said so. */
+  hasHoles = false;
+  private archived: ArchivedChanges | undefined;
+
+  /** `first`: the first revision that the cluster has. */
+  constructor(
+    private readonly context: CommandContext,
+    private readonly first: bigint,
+  ) {}
+
+  /** The compacted ones of these changes. Returns the revision from which the cluster has the rest. Errors: CliFailure, QuorateClientError. */
+  async *changes(spans: readonly KeySpan[], from: bigint, to: bigint): AsyncGenerator<RevisionPart, bigint> {
+    let [next, first] = [from, this.first];
+    while (next < first && next <= to) {
+      const archived = await this.open().catch((error: unknown) => {
+        const begin = `revision ${from} is compacted: the history begins at revision ${first}`;
+        throw error instanceof CliFailure ? cliError(`${begin}.\n${noBackupsText(error)}`) : error;
+      });
+      yield* archived.changes(spans, next, to < first ? to : first - 1n);
+      next = first;
+      // A replay can take longer than the time between two compactions.
+      if (next <= to)
+        ({ first } = await ClusterChanges.open((await this.context.session()).client(), spans[0]!.key));
+    }
+    return next;
+  }
+
+  /** Works like `ArchivedChanges.runsBack`, and says on standard error what it leaves out. Errors: CliFailure, QuorateClientError. */
+  async *runsBack(from: bigint): AsyncGenerator<readonly [from: bigint, to: bigint]> {
+    if (this.first <= from || this.first <= 2n) return;
+    const say = (text: string): void => {
+      this.hasHoles = true;
+      this.context.host.error(`${text}\n`);
+    };
+    const archived = await this.open().catch((error: unknown) => {
+      if (!(error instanceof CliFailure) || this.context.flags.isGiven("from")) throw error;
+      say(`The history before revision ${this.first} is compacted.\n${noBackupsText(error)}`);
+    });
+    if (archived !== undefined) yield* archived.runsBack(from, (hole) => say(`Note: ${hole}`));
+  }
+
+  private async open(): Promise<ArchivedChanges> {
+    if (this.archived !== undefined) return this.archived;
+    const { flags, host } = this.context;
+    const session = await this.context.session();
+    const client = session.client();
+    const location = flags.text("from") || (await askBackupLocation(client, session.endpoints));
+    const { findBackups } = await import("./find-backups.js");
+    const identityFile = flags.text("backup-identity-file") || (host.environment[identityVariable] ?? "");
+    const wanted = { location, identityFile, last: this.first - 1n, patienceMs };
+    this.archived = await findBackups(wanted, { client, host });
+    return this.archived;
+  }
+
+  /** Removes the decrypted data. Until then, a signal ends the process at once. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.archived?.[Symbol.asyncDispose]();
+  }
+}
+
+function noBackupsText({ message }: CliFailure): string {
+  return `No backups were read: ${message}`;
+}
