@@ -47,6 +47,8 @@ test("they acknowledge no write and save no backup, until an operator chooses th
   );
   expect(await files()).toEqual(segments);
 
+  const relative = async () => start(2, { backupIgnoreRestoresUntil: "1s ago" });
+  await expect(relative()).rejects.toThrow("a relative time moves with each start");
   await start(2, { backupIgnoreRestoresUntil: flags[0]!.split("=")[1]! });
   await expect.poll(refusal).toBe("");
   expect((await client.kv.put("key", "new", { prevKv: true })).prevKv?.version).toBe(1n);

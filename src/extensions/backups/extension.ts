@@ -3,7 +3,7 @@
 import { resolve } from "node:path";
 import { durationFlag, textFlag, uintFlag } from "../../base/flags/flag-spec.js";
 import { silentLogger } from "../../base/logger.js";
-import { parseTime, timeExamples } from "../../base/text/parse-time.js";
+import { parseTime } from "../../base/text/parse-time.js";
 import { BackupsDefinition } from "../../gen/quorate.js";
 import type { Member } from "../../member/contract.js";
 import { generatedHeader } from "../../net/api/header.js";
@@ -77,12 +77,11 @@ export const archives: Extension = {
     const ignoredUntil = values.text("backup-ignore-restores-until");
     const ignoredUntilMs = ignoredUntil === "" ? 0 : parseTime(ignoredUntil, Date.now());
     if (ignoredUntilMs === undefined)
-      throw new ConfigError(`--backup-ignore-restores-until takes a time like ${timeExamples}`);
+      throw new ConfigError("--backup-ignore-restores-until takes a time like 2026-12-19T18:04:05Z");
     if (ignoredUntil.endsWith(" ago"))
-      values.advise("a relative time moves with each start, and would then also ignore later restores", {
-        flag: "--backup-ignore-restores-until",
-        time: new Date(ignoredUntilMs).toISOString(),
-      });
+      throw new ConfigError(
+        `--backup-ignore-restores-until: a relative time moves with each start, and would ignore later restores too. Write ${new Date(ignoredUntilMs).toISOString()}`,
+      );
     return async (context): Promise<ExtensionInstance> => {
       let backups: Backups | undefined;
       const methods: ExtensionInstance["methods"] = ({ member }) => [
