@@ -12,6 +12,7 @@ import { readsKeys } from "../../net/api/call-row.js";
 import { wireMember } from "../../net/api/cluster.js";
 import { generatedHeader } from "../../net/api/header.js";
 import { withRequestListener } from "../../net/api/hear.js";
+import { isRouted } from "../../net/api/routing/needs.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
 import { stuckWatchers } from "../../net/api/watch/watcher.js";
 import type { Extension, MemberExtensionContext } from "../../server/extension.js";
@@ -26,8 +27,8 @@ export const load: Extension = {
     return {
       wrapMethod: (method) => {
         const { keys = noKeys, path } = method;
-        // Keep-alives are too many to pass a listener for this.
-        if (method.kind === "bidi" && keys === noKeys) return method;
+        // Calls about the member are mostly those of the reader itself, and keep-alives are too many for a listener.
+        if (!isRouted(method) || (method.kind === "bidi" && keys === noKeys)) return method;
         const name = path.slice(path.lastIndexOf(".") + 1);
         return withRequestListener(method, (request, { identity }, { peer }) => {
           if (busy.isCounting) {
