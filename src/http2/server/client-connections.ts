@@ -50,6 +50,8 @@ export class ClientConnections {
     };
     bySocket.set(socket, connection);
     this.open.set(connection.number, connection);
+    // A WebSocket over TLS has ten listeners already, and Node.js would warn of a leak.
+    socket.setMaxListeners(socket.getMaxListeners() + 1);
     socket.once("close", () => this.open.delete(connection.number));
   }
 
