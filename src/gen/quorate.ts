@@ -175,7 +175,11 @@ export interface RevisionMark {
   /** They were written at least this long ago. */
   ageMsMin: bigint;
   /** They were written at most this long ago. Only the member that led a primary at that time knows it. */
-  ageMsMax?: bigint | undefined;
+  ageMsMax?:
+    | bigint
+    | undefined;
+  /** The part of age_ms_min that spans the member's last restart. It is too large if the clock was set forward meanwhile. */
+  unmeasuredMs: bigint;
 }
 
 export interface SlowRequestsRequest {
@@ -2087,7 +2091,7 @@ export const RevisionTimesResponse: MessageFns<RevisionTimesResponse> = {
 };
 
 function createBaseRevisionMark(): RevisionMark {
-  return { revision: 0n, ageMsMin: 0n, ageMsMax: undefined };
+  return { revision: 0n, ageMsMin: 0n, ageMsMax: undefined, unmeasuredMs: 0n };
 }
 
 export const RevisionMark: MessageFns<RevisionMark> = {
@@ -2109,6 +2113,12 @@ export const RevisionMark: MessageFns<RevisionMark> = {
         throw new globalThis.Error("value provided for field message.ageMsMax of type uint64 too large");
       }
       writer.uint32(24).uint64(message.ageMsMax);
+    }
+    if (message.unmeasuredMs !== 0n) {
+      if (BigInt.asUintN(64, message.unmeasuredMs) !== message.unmeasuredMs) {
+        throw new globalThis.Error("value provided for field message.unmeasuredMs of type uint64 too large");
+      }
+      writer.uint32(32).uint64(message.unmeasuredMs);
     }
     return writer;
   },
@@ -2148,6 +2158,14 @@ export const RevisionMark: MessageFns<RevisionMark> = {
             }
 
             message.ageMsMax = reader.uint64() as bigint;
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.unmeasuredMs = reader.uint64() as bigint;
             continue;
           }
         }

@@ -24,6 +24,8 @@ export interface RevisionTime {
 /** The time of the revisions after the mark before, up to `revision`. */
 export interface TimeMark extends RevisionTime {
   readonly revision: bigint;
+  /** `latestMs` may be too early by this much, if the member's clock was set forward while it was down. */
+  readonly unmeasuredMs?: number;
 }
 
 /** A command waits this long for the other members. */
@@ -53,6 +55,14 @@ export class RevisionTimes {
       (own) => own.findLast((mark) => mark.latestMs <= timeMs)?.revision ?? 0n,
     );
     return agreed(revisions.sort((a, b) => Number(b - a))) || undefined;
+  }
+
+  /** The times without what only wall clocks show. A lone member has nobody to contradict its clock, and members on one host share theirs. */
+  measured(): RevisionTimes {
+    const members = this.members.map((own) =>
+      own.map(({ unmeasuredMs = 0, ...mark }) => ({ ...mark, latestMs: mark.latestMs + unmeasuredMs })),
+    );
+    return new RevisionTimes(members, this.problem);
   }
 
   /** Says why `revisionAt` has no answer. */
@@ -91,9 +101,9 @@ export async function readRevisionTimes(session: Session): Promise<RevisionTimes
   return new RevisionTimes([...byMember.values()], problemOf(own));
 }
 
-function timeMarkOf({ revision, ageMsMin, ageMsMax }: RevisionMark, nowMs: EpochMs): TimeMark {
+function timeMarkOf({ revision, ageMsMin, ageMsMax, unmeasuredMs }: RevisionMark, nowMs: EpochMs): TimeMark {
   const earliestMs = ageMsMax === undefined ? undefined : nowMs - Number(ageMsMax);
-  return { revision, earliestMs, latestMs: nowMs - Number(ageMsMin) };
+  return { revision, earliestMs, latestMs: nowMs - Number(ageMsMin), unmeasuredMs: Number(unmeasuredMs) };
 }
 
 function problemOf(result: PromiseSettledResult<unknown>): string {

@@ -1,25 +1,25 @@
 /** When revisions were written: `quorate history` and `compact --keep` ask each member (cli/history/revision-times.ts). */
 
 import { oneAtATime } from "../../base/async/one-at-a-time.js";
+import type { Clock } from "../../core/ports/clock.js";
 import { RecordsDefinition, type RevisionMark } from "../../gen/quorate.js";
 import { generatedHeader } from "../../net/api/header.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
 import type { Extension, MemberExtensionContext } from "../../server/extension.js";
 import { dataDirOf } from "../../server/flags/data-dir-flag.js";
 import { timeLimits } from "./limits.js";
-import type { Mark } from "./marks.js";
 import { TimeRecorder } from "./recorder.js";
 import { readTimes, writeTimes } from "./times-file.js";
 
 export const times: Extension = {
   configure: (values) => () => {
     const dataDir = dataDirOf(values);
-    let marks = (): readonly Mark[] => [];
+    let marks = (): RevisionMark[] => [];
     return {
       methods: (context) => [revisionTimes(context, () => marks())],
       join: ({ member, clock, logger }) => {
         const recorder = new TimeRecorder(readTimes(dataDir, logger), member, clock);
-        marks = () => recorder.current();
+        marks = () => wireMarks(recorder, clock);
         const save = oneAtATime(async () => {
           const changed = recorder.toSave();
           if (changed !== undefined) await writeTimes(dataDir, changed, logger);
@@ -31,7 +31,7 @@ export const times: Extension = {
           close: () => {
             stopLooks();
             stopSaves();
-            recorder.look();
+            recorder.stop();
             return save();
           },
         };
@@ -40,28 +40,25 @@ export const times: Extension = {
   },
 };
 
-function revisionTimes(
-  { member, clock }: MemberExtensionContext,
-  marks: () => readonly Mark[],
-): ServiceMethod {
+function revisionTimes({ member }: MemberExtensionContext, marks: () => RevisionMark[]): ServiceMethod {
   return unary(RecordsDefinition, "revisionTimes", {
     json: ["revision-times"],
     needs: { voter: false, caller: "name", permissions: "stored" },
     effect: "read",
     recheck: "never",
     logged: "refusals",
-    handle: async () => {
-      const known = marks();
-      const nowMs = clock.monotonicMs();
-      return { header: generatedHeader(member), marks: known.map((mark) => wireMark(mark, nowMs)) };
-    },
+    handle: async () => ({ marks: marks(), header: generatedHeader(member) }),
   });
 }
 
-function wireMark({ revision, earliestMs, latestMs }: Mark, nowMs: number): RevisionMark {
-  return {
-    revision: BigInt(revision),
-    ageMsMin: BigInt(Math.max(0, Math.floor(nowMs - latestMs))),
-    ageMsMax: earliestMs === undefined ? undefined : BigInt(Math.max(0, Math.ceil(nowMs - earliestMs))),
-  };
+function wireMarks(recorder: TimeRecorder, clock: Pick<Clock, "monotonicMs">): RevisionMark[] {
+  const marks = recorder.current();
+  const nowMs = clock.monotonicMs();
+  return marks.map((mark) => ({
+    revision: BigInt(mark.revision),
+    ageMsMin: BigInt(Math.max(0, Math.floor(nowMs - mark.latestMs))),
+    ageMsMax:
+      mark.earliestMs === undefined ? undefined : BigInt(Math.max(0, Math.ceil(nowMs - mark.earliestMs))),
+    unmeasuredMs: BigInt(Math.ceil(recorder.unmeasuredMs(mark))),
+  }));
 }

@@ -4,7 +4,7 @@
  * Each member knows by when a revision was written: it has it. But it may have been down, cut off or a standby before. So only the member
  * that has led a primary from one look to the next also knows that the revision did not exist at the first.
  */
-import type { Term } from "../../base/brand.js";
+import type { Revision, Term } from "../../base/brand.js";
 import { WallTime } from "../../base/wall-time.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { branchPointOf, commonPosition, isNamed, type Timeline } from "../../core/timelines/timelines.js";
@@ -16,6 +16,7 @@ import { addMark, cutMarks, type Mark, shifted } from "./marks.js";
 export interface SavedTimes {
   readonly timelines: readonly Timeline[];
   readonly marks: readonly Mark[];
+  readonly savedMs: number;
 }
 
 export type RecordedMember = Pick<Member, "memberId" | "header" | "cluster" | "log" | "access" | "timelines">;
@@ -30,6 +31,8 @@ export class TimeRecorder {
   private led: { readonly term: Term; readonly atMs: number } | undefined;
   private readonly wallTime: WallTime;
   private originMs: number;
+  /** The newest saved revision, and the time from its last save to this start. */
+  private readonly restart: { readonly revision: Revision; readonly downMs: number };
 
   constructor(
     saved: SavedTimes | undefined,
@@ -42,7 +45,14 @@ export class TimeRecorder {
     const marks = saved?.marks ?? [];
     const isClockSetBack = marks.some(({ latestMs }) => latestMs > clock.nowMs() + timeLimits.clockStepMsMin);
     this.marks = isClockSetBack ? [] : marks.map((mark) => shifted(mark, -this.originMs));
+    const downMs = saved === undefined ? 0 : Math.max(0, clock.nowMs() - saved.savedMs);
+    this.restart = { revision: this.marks.at(-1)?.revision ?? 0, downMs };
     this.look();
+  }
+
+  /** The part of a mark's age that only the wall clock shows, because it spans the restart. */
+  unmeasuredMs({ revision }: Mark): number {
+    return revision <= this.restart.revision ? this.restart.downMs : 0;
   }
 
   look(): void {
@@ -51,6 +61,12 @@ export class TimeRecorder {
     this.led = term === undefined ? undefined : { term, atMs: this.clock.monotonicMs() };
     if (mark === undefined) return;
     addMark(this.marks, mark);
+    this.isChanged = true;
+  }
+
+  /** The next save is due even without a change, so that the next start knows how long the member was down. */
+  stop(): void {
+    this.look();
     this.isChanged = true;
   }
 
@@ -64,7 +80,8 @@ export class TimeRecorder {
   toSave(): SavedTimes | undefined {
     if (!this.isChanged) return undefined;
     this.isChanged = false;
-    return { timelines: this.timelines, marks: this.marks.map((mark) => shifted(mark, this.originMs)) };
+    const marks = this.marks.map((mark) => shifted(mark, this.originMs));
+    return { timelines: this.timelines, marks, savedMs: this.clock.monotonicMs() + this.originMs };
   }
 
   /** Brings the marks in line with the clock and the store, and returns one for the revisions that they lack. */

@@ -14,6 +14,7 @@ const caller = "times";
 interface TimesRecord {
   readonly timelines: readonly string[];
   readonly marks: readonly (readonly [revision: number, latestMs: number, earliestMs: number | null])[];
+  readonly savedMs: number;
 }
 
 const pathIn = (dataDir: string): string => join(dataDir, "member", "times");
@@ -29,6 +30,7 @@ export function readTimes(dataDir: string, logger: Logger): SavedTimes | undefin
         latestMs,
         earliestMs: earliestMs ?? undefined,
       })),
+      savedMs: record.savedMs,
     };
   } catch (error) {
     logger.warn(caller, "failed to read the times of revisions; starting without them", { error });
@@ -39,12 +41,13 @@ export function readTimes(dataDir: string, logger: Logger): SavedTimes | undefin
 /** Never rejects. */
 export async function writeTimes(
   dataDir: string,
-  { timelines, marks }: SavedTimes,
+  { timelines, marks, savedMs }: SavedTimes,
   logger: Logger,
 ): Promise<void> {
   const record: TimesRecord = {
     timelines: timelines.map((timeline) => StoreHistory.encode(timeline).finish().toBase64()),
     marks: marks.map(({ revision, latestMs, earliestMs }) => [revision, latestMs, earliestMs ?? null]),
+    savedMs,
   };
   await replaceFile(pathIn(dataDir), contentOf(record)).catch((error: unknown) =>
     logger.warn(caller, "failed to save the times of revisions", { error }),

@@ -81,6 +81,19 @@ describe("compact --keep", () => {
     expect(await compact(cluster, "--keep=1m", "5")).toMatch(/^128 .*exclude each other/);
     expect(await compact(cluster, "--keep=-1m")).toMatch(/^128 .*must not be negative/);
   });
+
+  test("does not count the time for which the clock says that a member was down", async () => {
+    await using cluster = await startCluster({ members: 1, clock: "virtual" });
+    for (const value of ["old", "young"]) {
+      await cluster.leader!.client().kv.put("key", value);
+      await cluster.advance({ seconds: 10 });
+    }
+    await cluster.members[0]!.stop();
+    await cluster.advance({ seconds: 3_600 });
+    await cluster.members[0]!.start();
+    expect(await compact(cluster, "--keep=10m")).toMatch(/^1 Error: no revision is known to be older/);
+    expect(await compact(cluster, "--keep=16s")).toBe("0 compacted revision 2\n");
+  });
 });
 
 test("history has times without an audit log, and --since leaves out only what is certainly older", async () => {

@@ -32,7 +32,7 @@ async function compactOlder(context: CommandContext): Promise<void> {
   const keepMs = context.flags.durationMs("keep");
   if (context.positional.length > 0) throw badArguments("--keep and a revision exclude each other");
   if (keepMs < 0) throw badArguments("--keep must not be negative");
-  const times = await readRevisionTimes(await context.session());
+  const times = (await readRevisionTimes(await context.session())).measured();
   const revision = times.revisionAt(Date.now() - keepMs);
   const keep = formatDurationMs(keepMs);
   if (revision === undefined)
