@@ -64,12 +64,18 @@ export class UndoReport extends Report {
     if (isDenied(error))
       this.warn("This user may not write all these keys. Name those that it may, with --prefix.");
     if (!isStoreFull(error)) return;
+    const { history, revisions } = this.undone;
+    if (revisions.first < history.source.first) {
+      this.warn("The old values are in the backups. Free space, and run the undo again.");
+      return;
+    }
     // The usual remedy for a full store would remove the old values for good.
-    const before = this.undone.revisions.first - 1n;
+    const before = revisions.first - 1n;
     const save = shell`export --rev ${String(before)} --output keys.jsonl -- ${plan.prefix}`;
     this.warn(
       `Do not compact above revision ${before} before you have saved the keys: ${printedCommand(this.context, save)}`,
     );
+    this.warn("Unlike the undo, an import of that file overwrites newer values. Read its dry run first.");
   }
 
   /** Other clients may have written between the transactions, so a range that spans them all would revert their writes too. */

@@ -51,6 +51,7 @@ test("at a full store, the advice saves the keys before a compaction removes the
   await expect.poll(async () => (await client.maintenance.status()).dbSizeInUse).toBeGreaterThan(550_000n);
   const text = await typed(full, "undo", `${revision}`, patient);
   expect([text, await countOf(client)]).toEqual([expect.stringContaining("lacks space"), 0n]);
+  expect(text).toContain("an import of that file overwrites newer values");
   const file = join(await tempPathForTest("undo"), "keys.jsonl");
   const words = /^Do not compact .*: quorate (--endpoints.*)$/m.exec(text)![1]!.split(" ");
   const saved = await run([patient, ...words.map((word) => word.replace("keys.jsonl", file))], {
