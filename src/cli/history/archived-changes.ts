@@ -27,6 +27,8 @@ class MissingRevisions extends CliFailure {
     readonly first: Revision,
     last: Revision,
     reason: string,
+    /** True if they are merely older than the oldest backup. */
+    readonly isBeforeBackups = false,
   ) {
     const revisions = first === last ? `revision ${first}` : `the revisions ${first} to ${last}`;
     super(ExitCode.Error, `the backups lack ${revisions}: ${reason}`);
@@ -81,13 +83,13 @@ export class ArchivedChanges implements AsyncDisposable {
    */
   async *runsBack(
     from: bigint,
-    onHole: (problem: string) => void,
+    onMissing: (missing: MissingRevisions) => void,
   ): AsyncGenerator<readonly [bigint, bigint]> {
     for (let to = this.last; to >= Math.max(firstWrite, Number(from));) {
       const found = await this.stretchWith(to, to).catch((error: unknown) =>
         error instanceof MissingRevisions ? error : throwBackupFailure(error),
       );
-      if (found instanceof MissingRevisions) onHole(found.message);
+      if (found instanceof MissingRevisions) onMissing(found);
       else if (found.backup !== undefined) yield [BigInt(Math.max(found.first, Number(from))), BigInt(to)];
       to = found.first - 1;
     }
@@ -117,9 +119,9 @@ export class ArchivedChanges implements AsyncDisposable {
       if (later === undefined) continue;
       const backup = await this.replayed(later, end);
       if (backup.first <= revision) return { backup, first: Math.max(reached + 1, backup.first), last: end };
-      const usual =
-        reached < firstWrite ? "they begin after that" : `no log before ${later.snapshot} has them`;
-      throw new MissingRevisions(reached + 1, backup.first - 1, problem ?? usual);
+      const isBeforeBackups = reached < firstWrite && problem === undefined;
+      const usual = isBeforeBackups ? "they begin after that" : `no log before ${later.snapshot} has them`;
+      throw new MissingRevisions(reached + 1, backup.first - 1, problem ?? usual, isBeforeBackups);
     }
     throw new MissingRevisions(reached + 1, Math.max(revision, this.last), problem ?? "they end before that");
   }

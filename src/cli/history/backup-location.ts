@@ -16,6 +16,13 @@ export async function askBackupLocation(
   return location;
 }
 
+/** A proxy with a namespace refuses this call, because the keys in the backups are not its clients'. Errors: CliFailure. */
+export async function refuseNamespace({ maintenance }: Pick<QuorateClient, "maintenance">): Promise<void> {
+  await maintenance.checkBackups().catch((error: unknown) => {
+    if (isClientError(error, GrpcCode.FailedPrecondition)) throw cliError(error.message);
+  });
+}
+
 function throwRefusal(error: unknown): never {
   const advice = "directory or URL with --from";
   if (isClientError(error, GrpcCode.PermissionDenied))

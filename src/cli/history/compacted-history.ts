@@ -5,7 +5,7 @@ import type { CommandContext } from "../command.js";
 import { identityVariable } from "../commands/backups/restore-flags.js";
 import { CliFailure, cliError } from "../failure.js";
 import type { ArchivedChanges } from "./archived-changes.js";
-import { askBackupLocation } from "./backup-location.js";
+import { askBackupLocation, refuseNamespace } from "./backup-location.js";
 import type { RevisionPart } from "./change-source.js";
 import { ClusterChanges } from "./cluster-changes.js";
 
@@ -22,7 +22,8 @@ const patienceMs = 12_000;
 
 export class CompactedHistory implements AsyncDisposable {
   /** True if `runsBack` has left revisions out, and said so. */
-  hasHoles = false;
+  isIncomplete = false;
+  private hasHole = false;
   private archived: ArchivedChanges | undefined;
 
   /** `first`: the first revision that the cluster has. */
@@ -52,14 +53,23 @@ export class CompactedHistory implements AsyncDisposable {
   async *runsBack(from: bigint): AsyncGenerator<readonly [from: bigint, to: bigint]> {
     if (this.first <= from || this.first <= 2n) return;
     const say = (text: string): void => {
-      this.hasHoles = true;
+      this.isIncomplete = true;
       this.context.host.error(`${text}\n`);
     };
     const archived = await this.open().catch((error: unknown) => {
       if (!(error instanceof CliFailure) || this.context.flags.isGiven("from")) throw error;
       say(`The history before revision ${this.first} is compacted.\n${noBackupsText(error)}`);
     });
-    if (archived !== undefined) yield* archived.runsBack(from, (hole) => say(`Note: ${hole}`));
+    if (archived === undefined) return;
+    yield* archived.runsBack(from, ({ message, isBeforeBackups }) => {
+      this.hasHole ||= !isBeforeBackups;
+      say(`Note: ${message}`);
+    });
+  }
+
+  /** Every history begins somewhere, but a hole hides changes between those that were read. Errors: CliFailure if `runsBack` has met one. */
+  requireNoHole(): void {
+    if (this.hasHole) throw cliError("the history is incomplete, because the backups lack some revisions");
   }
 
   private async open(): Promise<ArchivedChanges> {
@@ -67,7 +77,9 @@ export class CompactedHistory implements AsyncDisposable {
     const { flags, host } = this.context;
     const session = await this.context.session();
     const client = session.client();
-    const location = flags.text("from") || (await askBackupLocation(client, session.endpoints));
+    const named = flags.text("from");
+    if (named !== "") await refuseNamespace(client);
+    const location = named || (await askBackupLocation(client, session.endpoints));
     const { findBackups } = await import("./find-backups.js");
     const identityFile = flags.text("backup-identity-file") || (host.environment[identityVariable] ?? "");
     const wanted = { location, identityFile, last: this.first - 1n, patienceMs };

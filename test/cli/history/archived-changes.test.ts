@@ -108,7 +108,8 @@ async function read(...wanted: Parameters<typeof partsOf>): Promise<string[]> {
 /** What a listing goes through: "first-last" for each run, and the text of each hole. */
 async function runsOf(source: ArchivedChanges, from = 1n): Promise<string[]> {
   const found: string[] = [];
-  for await (const run of source.runsBack(from, (hole) => found.push(hole))) found.push(run.join("-"));
+  for await (const run of source.runsBack(from, ({ message }) => found.push(message)))
+    found.push(run.join("-"));
   return found;
 }
 

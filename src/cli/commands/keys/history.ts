@@ -129,7 +129,8 @@ async function list(context: CommandContext, history: History, sinceMs: number |
   noteUnread(context, authors);
   if (count === limit)
     host.error(`These are the newest ${limit}. --limit lists more, and --deleted only deletions.\n`);
-  else if (count === 0 && !compacted.hasHoles) host.error("No changes.\n");
+  else if (count === 0 && !compacted.isIncomplete) host.error("No changes.\n");
+  compacted.requireNoHole();
 }
 
 async function show(context: CommandContext, history: History, revision: bigint): Promise<void> {

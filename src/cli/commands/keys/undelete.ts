@@ -31,6 +31,7 @@ It refuses a key that had a lease, such as a lock, because that key would never 
     await using _ = history.compacted;
     const query = { from: 0n, limit: 1, onlyDeletions: false };
     const [last] = (await Array.fromAsync(newestSummaries(history, query))).flat();
+    history.compacted.requireNoHole();
     if (last === undefined) throw refuse("has no history: it never existed, or a compaction has removed it");
     if (last.counts.delete === 0) throw refuse("exists");
     const target = await Target.open(client, bytesToLatin1(key));
