@@ -291,6 +291,8 @@ export const limits = {
   watchRequestsPerTurn: 256,
   /** Bytes of pairs in one watch answer. It ends with the revision that exceeds this. grpc-js clients accept 4 MiB. */
   watchSliceBytes: 256 * kib,
+  /** Writes whose events one step prepares for a watch: about 10 ms. A revision may have a million, and is then read in parts. */
+  watchStepWritesMax: 4_000,
   /** Events of one revision that take more than this part of the heap are read from the store while they are sent. */
   watchKeptHeapPart: 1 / 16,
   /** The most bytes that `encodeWatchEvents` puts before the events: header, id, flag. */

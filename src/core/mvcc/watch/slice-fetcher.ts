@@ -14,7 +14,7 @@ import type { WatchIndex } from "./watch-index.js";
  */
 const fetchesOfSliceMax = 8;
 
-/** Where a walk ends once it has seen enough. A slice needs whole revisions, which may have a million writes. */
+/** Where a walk ends once it has seen enough. A slice needs whole revisions, but no walk exceeds `limits.watchStepWritesMax`. */
 type WalkEnd = "after the revision" | "at once";
 
 export class SliceFetcher {
@@ -82,6 +82,7 @@ export class SliceFetcher {
     let records = 0;
     let bytes = 0;
     history.walk(from, ({ main, keyValue }) => {
+      if (records >= limits.watchStepWritesMax) return false;
       const isFull = records >= limits.sliceKeysMax || bytes >= bytesMax;
       if (main > store.revision || (isFull && (main !== last || end === "at once"))) return false;
       last = main;
