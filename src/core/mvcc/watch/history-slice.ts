@@ -43,6 +43,7 @@ export function readSlice(
   let records = 0;
   let bytes = 0;
   let keptBytesMax = eventBytesMax;
+  let keptRecordsMax: number = limits.watchStepWritesMax;
   history.walk(from, (record) => {
     // The history already has a part of the transaction that is running.
     if (record.main > last) return false;
@@ -56,17 +57,25 @@ export function readSlice(
     }
     main = record.main;
     records++;
+    // If no watch keeps events any more, the writes are only counted.
+    if (events.oversizedWatches === index.size) return true;
     bytes += record.keyValue.length;
     events.add(record, index);
-    if (events.memoryBytes <= keptBytesMax) return true;
+    if (events.memoryBytes <= keptBytesMax && records <= keptRecordsMax) return true;
     if (main > from) return false;
+    if (records > keptRecordsMax) {
+      events.dropBusiest(records);
+      keptRecordsMax *= 2;
+    }
+    if (events.memoryBytes <= keptBytesMax) return true;
     events.dropLargest();
     // Many small groups may be left, and it would take long to look at them after each write.
     keptBytesMax = Math.max(keptBytesMax, 1.5 * events.memoryBytes);
     return true;
   });
   // The large revision begins the next slice.
-  if (events.memoryBytes > keptBytesMax && main > from) return readSlice(source, index, from, main - 1);
+  const isExceeded = events.memoryBytes > keptBytesMax || records > keptRecordsMax;
+  if (isExceeded && main > from) return readSlice(source, index, from, main - 1);
   const long = [...events.oversized].map(
     (group) => [group, new LongBatch(source.later, group, { main: from, writes: records })] as const,
   );
@@ -87,6 +96,8 @@ class SliceEvents {
   memoryBytes = 0;
   previousBytes = 0;
   oversized = noGroups;
+  /** Number of the watches in these groups. */
+  oversizedWatches = 0;
   private readonly writes = new Map<WatchGroup, WatchedWrite[]>();
   /** The pairs before the writes, where a watch wants them. */
   private readonly previous = new Map<WatchedWrite, Uint8Array | undefined>();
@@ -122,9 +133,30 @@ class SliceEvents {
     const sizes = [...this.writes].map(([group, writes]) => ({ group, bytes: this.bytesOf(group, writes) }));
     const largestBytes = sizes.reduce((largest, { bytes }) => Math.max(largest, bytes), 0);
     const bytesMin = Math.max(largestBytes / 2, droppedBytesMin);
-    const dropped = sizes.filter(({ bytes }) => bytes >= bytesMin).map(({ group }) => group);
+    this.drop(sizes.filter(({ bytes }) => bytes >= bytesMin).map(({ group }) => group));
+  }
+
+  /**
+   * Gives up the groups that watch most of the `records` so far, because their events take too long for one step. Each watch then reads
+   * the whole revision on its own, so a group keeps its shared events up to a step's worth for each of its watches.
+   */
+  dropBusiest(records: number): void {
+    const isBusy = ([{ watches }, writes]: [WatchGroup, WatchedWrite[]]): boolean =>
+      2 * writes.length > records && records > watches.length * limits.watchStepWritesMax;
+    const busiest = [...this.writes].filter(isBusy).map(([group]) => group);
+    if (busiest.length > 0) this.drop(busiest);
+  }
+
+  batches(): HistorySlice["batches"] {
+    return [...this.writes].map(([group, writes]) => [group, new EventBatch(writes, this.previous)]);
+  }
+
+  private drop(dropped: readonly WatchGroup[]): void {
     this.oversized = new Set([...this.oversized, ...dropped]);
-    for (const group of dropped) this.writes.delete(group);
+    for (const group of dropped) {
+      this.writes.delete(group);
+      this.oversizedWatches += group.watches.length;
+    }
     const [kept, withPrevious] = [new Set<WatchedWrite>(), new Set<WatchedWrite>()];
     this.memoryBytes = 0;
     for (const [group, writes] of this.writes) {
@@ -134,10 +166,6 @@ class SliceEvents {
     }
     for (const write of this.previous.keys()) if (!withPrevious.has(write)) this.previous.delete(write);
     for (const write of kept) this.memoryBytes += this.bytesOfWrite(write, withPrevious.has(write));
-  }
-
-  batches(): HistorySlice["batches"] {
-    return [...this.writes].map(([group, writes]) => [group, new EventBatch(writes, this.previous)]);
   }
 
   private bytesOf({ previousWanted }: WatchGroup, writes: readonly WatchedWrite[]): number {

@@ -1,6 +1,6 @@
 /**
- * The events of one revision that is too large to keep in memory, such as the deletion of a million keys. They are read from the store
- * in parts, as fast as the client takes them.
+ * The events of one revision that is too large for memory or for one step, such as the deletion of a million keys. They are read from
+ * the store in parts, as fast as the client takes them.
  */
 
 import type { Wait } from "../../../base/async/steps.js";

@@ -1,4 +1,4 @@
-/** Sends the events of a revision that is too large for memory (core/mvcc/watch/long-events.ts) to one watch. */
+/** Sends the events of a revision that is too large for memory or for one step (core/mvcc/watch/long-events.ts) to one watch. */
 
 import { waitOver } from "../../../base/async/next-turn.js";
 import type { Wait } from "../../../base/async/steps.js";

@@ -10,7 +10,13 @@ import { watchesStayCorrect } from "./random-runs.js";
 
 vi.mock("../../../../src/base/limits.js", async (original) => {
   const real = await original<typeof import("../../../../src/base/limits.js")>();
-  const small = { sliceKeysMax: 3, watchSliceBytes: 25, watchSendsPerStep: 2, watchNearRevisions: 3 };
+  const small = {
+    sliceKeysMax: 3,
+    watchSliceBytes: 25,
+    watchSendsPerStep: 2,
+    watchNearRevisions: 3,
+    watchStepWritesMax: 2,
+  };
   return { ...real, limits: { ...real.limits, ...small } };
 });
 
