@@ -293,8 +293,6 @@ export const limits = {
   watchSliceBytes: 256 * kib,
   /** Writes whose events one step prepares for a watch: about 10 ms. A revision may have a million, and is then read in parts. */
   watchStepWritesMax: 4_000,
-  /** Events of one revision that take more than this part of the heap are read from the store while they are sent. */
-  watchKeptHeapPart: 1 / 16,
   /** The most bytes that `encodeWatchEvents` puts before the events: header, id, flag. */
   watchHeadBytesMax: 60,
   /**

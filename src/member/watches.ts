@@ -5,11 +5,14 @@ import type { PartContext } from "./context.js";
 import { News } from "./news.js";
 import type { StoreKeeper } from "./store/store-keeper.js";
 
+/** Events of one revision that take more than this part of the heap are read from the store while they are sent. */
+const keptHeapPart = 1 / 16;
+
 export function openWatchHub(
   deps: PartContext<"core" | "driver" | "flush" | "memory"> & { readonly keeper: StoreKeeper },
 ): WatchHub {
   const { core, driver, keeper, memory } = deps;
-  const eventBytesMax = memory.limits.heapLimitBytes * limits.watchKeptHeapPart;
+  const eventBytesMax = memory.limits.heapLimitBytes * keptHeapPart;
   let isScheduled = false;
   const hub: WatchHub = new WatchHub({
     source: () => ({
