@@ -145,7 +145,7 @@ export interface ExtensionInstance {
 /** Returns `inner` as the extension wraps it, whenever that is not idle. */
 export function requestsThrough(inner: Requests, instance: ExtensionInstance): Requests {
   const outer = instance.wrapRequests?.(inner) ?? inner;
-  if (instance.isIdle === undefined) return outer;
+  if (instance.isIdle === undefined || outer === inner) return outer;
   return {
     propose: (field, body, caller) => (instance.isIdle ? inner : outer).propose(field, body, caller),
     linearize: (caller) => (instance.isIdle ? inner : outer).linearize(caller),

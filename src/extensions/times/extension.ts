@@ -5,7 +5,7 @@ import type { Clock } from "../../core/ports/clock.js";
 import { RecordsDefinition, type RevisionMark } from "../../gen/quorate.js";
 import { generatedHeader } from "../../net/api/header.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
-import type { Extension, MemberExtensionContext } from "../../server/extension.js";
+import type { Extension, ExtensionInstance, MemberExtensionContext } from "../../server/extension.js";
 import { dataDirOf } from "../../server/flags/data-dir-flag.js";
 import { timeLimits } from "./limits.js";
 import { TimeRecorder } from "./recorder.js";
@@ -15,7 +15,13 @@ export const times: Extension = {
   configure: (values) => () => {
     const dataDir = dataDirOf(values);
     let marks = (): RevisionMark[] => [];
-    return {
+    let lookSoon = (): void => {};
+    const instance: ExtensionInstance & { isIdle: boolean } = {
+      // It is set while a look is due, so that only one turn a second calls `turned` under load.
+      isIdle: false,
+      turned: ({ isApplying }) => {
+        if (isApplying) lookSoon();
+      },
       methods: (context) => [revisionTimes(context, () => marks())],
       join: ({ member, clock, logger }) => {
         const recorder = new TimeRecorder(readTimes(dataDir, logger), member, clock);
@@ -24,12 +30,21 @@ export const times: Extension = {
           const changed = recorder.toSave();
           if (changed !== undefined) await writeTimes(dataDir, changed, logger);
         });
-        const stopLooks = clock.every(timeLimits.lookMs, () => recorder.look());
+        let cancelLook = (): void => {};
+        lookSoon = () => {
+          instance.isIdle = true;
+          recorder.endSilence();
+          cancelLook = clock.after(timeLimits.lookMs, () => {
+            instance.isIdle = false;
+            recorder.look();
+          });
+        };
         const stopSaves = clock.every(timeLimits.saveMs, () => void save());
         return {
           ready: async () => recorder.look(),
           close: () => {
-            stopLooks();
+            instance.isIdle = true;
+            cancelLook();
             stopSaves();
             recorder.stop();
             return save();
@@ -37,6 +52,7 @@ export const times: Extension = {
         };
       },
     };
+    return instance;
   },
 };
 

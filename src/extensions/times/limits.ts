@@ -1,6 +1,6 @@
 /** Bounds of the times of revisions, each with its reason. */
 export const timeLimits = {
-  /** Time between two looks at the revision, in ms: the best precision of a time. The looks share the timer of an idle process. */
+  /** Time from an applied entry to the next look at the revision, in ms: the best precision of a time. */
   lookMs: 1_000,
   /** Marks that a member keeps: 90 kB in its file. Under constant writes, a time is then known to about 1 % of its age. */
   marksMax: 2_000,

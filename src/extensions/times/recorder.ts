@@ -70,6 +70,11 @@ export class TimeRecorder {
     this.isChanged = true;
   }
 
+  /** The member applies its first entry since the last look. So until now, the revision was still that of the last mark. */
+  endSilence(): void {
+    this.led &&= { ...this.led, atMs: this.clock.monotonicMs() };
+  }
+
   /** The marks up to the current revision, on the monotonic clock. */
   current(): readonly Mark[] {
     const mark = this.nextMark();

@@ -40,6 +40,9 @@ function start(first: Partial<State> = {}, saved?: SavedTimes) {
   const recorder = new TimeRecorder(saved, member, clock);
   return {
     recorder,
+    wait(ms: number): void {
+      elapsedMs += ms;
+    },
     /** A second passes with each change. */
     pass(...changes: readonly Partial<State>[]): void {
       for (const change of changes) {
@@ -62,6 +65,14 @@ test("an idle member notes and saves nothing, and still knows the second of the 
     [1, undefined, 0],
     [4, 3_000, 4_000],
   ]);
+});
+
+test("a leader that has not looked during a silence still knows when it ended", () => {
+  const { recorder, pass, marks, wait } = start();
+  wait(hourMs);
+  recorder.endSilence();
+  pass({ revision: 4 });
+  expect(marks().at(-1)).toEqual([4, hourMs, hourMs + 1_000]);
 });
 
 test.each<[string, Partial<State>, Partial<State>]>([
