@@ -256,7 +256,7 @@ export interface ConnectedClient {
 export interface ShownCertificate {
   /** The common name. */
   name: string;
-  /** In ms since 1970. */
+  /** The time in ms since 1970. */
   endMs: number;
 }
 
@@ -266,7 +266,7 @@ export interface SlowWatch {
   rangeEnd: Uint8Array;
   /** It is at least so many revisions of the store behind. */
   revisions: number;
-  /** For how long its client has not gained on the store. */
+  /** The time for which its client has not gained on the store. */
   stalledMs: number;
   /** True if that is so long that `quorate why` reports it. */
   isStuck: boolean;

@@ -24,7 +24,7 @@ export const findingsPage = page(
       ],
     ],
   ),
-  `One cause gives one finding: a stopped member is \`member_down\`, with \`low_tolerance\` among its related problems. So look for a code in both places:`,
+  `One cause gives one finding: a stopped member is \`member_down\`, with \`low_tolerance\` among its related problems. So look for a code in both lists:`,
   fenced(`quorate why -w json | jq -r '.problems[] | ., .related[] | .code'`, "sh"),
   "## Codes",
   table(

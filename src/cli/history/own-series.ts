@@ -22,7 +22,7 @@ export interface OwnSeries {
 }
 
 export interface SeriesListing {
-  /** In the order of their revisions. */
+  /** The series of this cluster, in the order of their revisions. */
   readonly own: readonly OwnSeries[];
   /** Those of all clusters. */
   readonly all: readonly Series[];

@@ -16,7 +16,7 @@ import { cliError } from "../failure.js";
 import type { Session } from "../session.js";
 
 export interface ReadableKeys {
-  /** In ascending order. No two overlap, and there is at least one. */
+  /** The ranges, in ascending order. No two overlap, and there is at least one. */
   readonly spans: readonly KeySpan[];
   /** True if there are keys that the user may not read. */
   readonly isRestricted: boolean;

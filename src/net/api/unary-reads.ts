@@ -18,6 +18,7 @@ export const unaryReads: ReadonlySet<MethodPath> = new Set([
   "/grpc.health.v1.Health/Check",
   "/grpc.health.v1.Health/List",
   "/quorate.v1.Backups/BackupCheck",
+  "/quorate.v1.Clients/ClientList",
   "/quorate.v1.Keys/KeyList",
   "/quorate.v1.Limits/LimitList",
   "/quorate.v1.Load/MemberLoad",

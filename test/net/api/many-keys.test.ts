@@ -111,7 +111,7 @@ const fewKeys =
   AuthEnable AuthDisable AuthStatus Authenticate UserAdd UserGet UserList UserDelete UserChangePassword UserGrantRole UserRevokeRole
   RoleAdd RoleGet RoleList RoleDelete RoleGrantPermission RoleRevokePermission TimelineCheck LimitSet LimitList AuditSearch SlowRequests
   RevisionTimes MemberLoad StandbyFollow StandbyHandOver StandbyStatus StandbyPromote StandbyBegin StandbyConfirm StandbyFence StandbyTokenUser
-  BackupCheck StandbyWait Check List Health/Watch v1.ServerReflection/ServerReflectionInfo v1alpha.ServerReflection/ServerReflectionInfo`.split(
+  ClientList ClientClose BackupCheck StandbyWait Check List Health/Watch v1.ServerReflection/ServerReflectionInfo v1alpha.ServerReflection/ServerReflectionInfo`.split(
     /\s+/,
   );
 

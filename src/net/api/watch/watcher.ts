@@ -88,7 +88,7 @@ export class Watcher {
     if (lag < stall.firstLag || lag <= gainedPart * stall.greatestLag) this.stall = stallOf(nowMs, lag);
   }
 
-  /** For how long the client has been behind without gaining; 0 if it keeps up. */
+  /** The time for which the client has been behind without gaining; 0 if it keeps up. */
   get stalledMs(): number {
     const nowMs = this.deps.clock.monotonicMs();
     const isWaitedFor = nowMs - this.waitedUntilMs <= lookMs;
