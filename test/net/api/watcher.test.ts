@@ -14,8 +14,13 @@ function laggingClient(lag: number) {
   stream.watches.set(0, watch);
   stream.parked.add(watch);
   stream.lagging = 1;
+  const call = {
+    peer: "192.0.2.7:1",
+    certificateCommonName: undefined,
+    unreadMs: undefined as number | undefined,
+  };
   const watcher = new Watcher(stream, {
-    call: { peer: "192.0.2.7:1", certificateCommonName: undefined },
+    call,
     right: { userName: undefined },
     member: { header: () => ({ revision }) },
     clock: { monotonicMs: () => nowMs },
@@ -23,6 +28,7 @@ function laggingClient(lag: number) {
   watcher.waits();
   return {
     watcher,
+    call,
     slowest: () => finish(watcher.slowestWatch()),
     pass: (ms: number) => (nowMs += ms),
     /** `written` and `read` are revisions a second. */
@@ -62,6 +68,25 @@ test("a client that catches up from an old revision is behind, but never stuck",
     expect(client.slowest()).toMatchObject({ isStuck: false });
   }
   expect(client.slowest()).toMatchObject({ revisions: 780_000 });
+});
+
+test("writes to other keys do not make a client stuck that reads its backlog, but it is judged after that", () => {
+  const client = laggingClient(600);
+  for (let second = 0; second < 55; second++) {
+    client.run(1, { written: 1_000, read: 10 });
+    expect(client.slowest()).toMatchObject({ isStuck: false });
+  }
+  client.run(15, { written: 1_000, read: 10 });
+  expect(client.slowest()).toMatchObject({ isStuck: true });
+});
+
+test("a client that reads one large revision is stuck only when its bytes stop moving", () => {
+  const client = laggingClient(1);
+  client.run(20, { written: 1_000, read: 0 });
+  client.call.unreadMs = 100;
+  expect(client.slowest()).toMatchObject({ isStuck: false });
+  client.call.unreadMs = 5_000;
+  expect(client.slowest()).toMatchObject({ isStuck: true });
 });
 
 test("an earlier wait does not count for a client that has kept up since", () => {

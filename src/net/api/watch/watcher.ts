@@ -6,7 +6,8 @@
  * |---------------------------------------------|---------------------------------------------------------|
  * | has stopped reading                         | yes, whether its events wait in the history or a buffer |
  * | reads more slowly than its keys change      | yes                                                     |
- * | catches up from an old revision, or a burst | no, while it gains on the store                         |
+ * | catches up from an old or a large revision  | no, while it reads                                      |
+ * | catches up after a burst                    | no, while it gains on the store                         |
  * | watches a quiet key                         | no: nothing waits for it                                |
  */
 
@@ -60,6 +61,11 @@ export class Watcher {
   private stall: Stall | undefined;
   /** Infinite while the member waits for the client. */
   private waitedUntilMs = Number.NEGATIVE_INFINITY;
+  /**
+   * The store's revision when the client fell behind, until the client has reached it. Before that, its lag says nothing about its speed:
+   * writes to other keys raise the lag too.
+   */
+  private backlogRevision: Revision | undefined;
 
   constructor(
     readonly stream: WatchStream,
@@ -71,7 +77,10 @@ export class Watcher {
   /** The member begins to wait for the client. */
   waits(): void {
     const nowMs = this.deps.clock.monotonicMs();
-    if (this.stream.lagging === 0 || nowMs - this.waitedUntilMs > lookMs) this.stall = stallOf(nowMs);
+    if (this.stream.lagging === 0 || nowMs - this.waitedUntilMs > lookMs) {
+      this.stall = stallOf(nowMs);
+      this.backlogRevision = this.deps.member.header().revision;
+    }
     this.waitedUntilMs = Number.POSITIVE_INFINITY;
   }
 
@@ -81,20 +90,30 @@ export class Watcher {
     const { stall } = this;
     this.waitedUntilMs = nowMs;
     if (stall === undefined || nowMs - stall.lookedMs < lookMs) return;
-    const lag = this.lagOf(this.stream.parked.values().reduce(slowerOf, undefined));
+    const slowest = this.stream.parked.values().reduce(slowerOf, undefined);
+    const lag = this.lagOf(slowest);
+    if (slowest !== undefined && slowest.next > (this.backlogRevision ?? 0)) this.backlogRevision = undefined;
     stall.lookedMs = nowMs;
     stall.firstLag ??= lag;
     stall.greatestLag = Math.max(stall.greatestLag, lag);
-    if (lag < stall.firstLag || lag <= gainedPart * stall.greatestLag) this.stall = stallOf(nowMs, lag);
+    const hasGained = lag < stall.firstLag || lag <= gainedPart * stall.greatestLag;
+    if (hasGained || this.backlogRevision !== undefined) this.stall = stallOf(nowMs, lag);
   }
 
   /** The time for which the client has been behind without gaining; 0 if it keeps up. */
   get stalledMs(): number {
+    const { unreadMs } = this.deps.call;
+    // One response can take long to read. Only the transport sees that its bytes move.
+    if (this.backlogRevision !== undefined && unreadMs !== undefined) return unreadMs;
+    // The transport takes some events for each stream before it makes the member wait.
+    return Math.max(this.waitedMs, unreadMs ?? 0);
+  }
+
+  /** The length of the stall, if the member still waits for the client. */
+  private get waitedMs(): number {
     const nowMs = this.deps.clock.monotonicMs();
     const isWaitedFor = nowMs - this.waitedUntilMs <= lookMs;
-    const waitedMs = isWaitedFor && this.stall !== undefined ? nowMs - this.stall.sinceMs : 0;
-    // The transport takes some events for each stream before it makes the member wait.
-    return Math.max(waitedMs, this.deps.call.unreadMs ?? 0);
+    return isWaitedFor && this.stall !== undefined ? nowMs - this.stall.sinceMs : 0;
   }
 
   /** Undefined if no watch is behind. */
@@ -106,7 +125,7 @@ export class Watcher {
       if (isLagging(watch)) slowest = slowerOf(slowest, watch);
       if (++looked % limits.sliceKeysMax === 0) yield;
     }
-    if (stalledMs > lookMs) slowest ??= lastServed;
+    if (Math.max(stalledMs, this.waitedMs) > lookMs) slowest ??= lastServed;
     if (slowest === undefined) return undefined;
     return {
       key: latin1ToBytes(slowest.key.slice(0, stuckFigures.shownKeyBytes)),
