@@ -343,3 +343,10 @@ test("the permissions of a role", async () => {
   const everything = "\t[, <open ended>\n";
   expect(await print("simple", root)).toBe(`Role root\nKV Read:\n${everything}KV Write:\n${everything}`);
 });
+
+test("a long list is printed with one write, not with a system call for each row", async () => {
+  const writes: string[] = [];
+  const printer = await loadPrinter("simple", false, (text) => writes.push(String(Buffer.from(text))));
+  printer.print({ kind: "rows", header: ["id"], rows: [["a"], ["b"]], data: {} });
+  expect(writes).toEqual(["ID\na\nb\n"]);
+});

@@ -116,7 +116,8 @@ function partsOf(item: Printable, hex: boolean): Uint8Array[] {
       ];
     }
     case "rows":
-      return alignedLines(item).map(line);
+      // One write: there may be tens of thousands of rows.
+      return [line(alignedLines(item).join("\n"))];
     case "serviceList":
       return item.services.flatMap(({ name, instances }) =>
         instances.map((each) => line(escapeControls(`${name} ${each.address}`))),
