@@ -15,7 +15,7 @@ import { sha256Of } from "./checksum.mjs";
 /** The `version` of a built checkout, and the `help` of its command. */
 export function describe(source) {
   const { version } = JSON.parse(readFileSync(join(source, "package.json"), "utf8"));
-  const command = [join(source, "dist/bundle/cli/main.cjs"), "--help"];
+  const command = [join(source, "dist/bundle/cli/main.cjs"), "help", "--all"];
   return { version, help: execFileSync(process.execPath, command, { env: { QUORATE_ARGV0: "quorate" } }) };
 }
 
