@@ -119,7 +119,9 @@ function cryptoModule({ deps: { dice } }: Process) {
   };
   const { createHash, createHmac, timingSafeEqual, constants } = crypto;
   const randomBytes = (count: number) => randomFillSync(Buffer.alloc(count));
-  return { createHash, createHmac, timingSafeEqual, constants, randomFillSync, randomBytes };
+  // It only numbers connections, which no run looks at.
+  const randomInt = () => 0;
+  return { createHash, createHmac, timingSafeEqual, constants, randomFillSync, randomBytes, randomInt };
 }
 
 function globalsOf(process: Process, env: Readonly<Record<string, string>>) {
