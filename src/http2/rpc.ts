@@ -152,7 +152,7 @@ export interface RequestStream<Request> {
   /** Call it only once. Resolves after the last request; rejects when the call is over or `take` fails. */
   takeEach(reserver: RequestTaker<Request>): Promise<void>;
   /** How many requests the taker was given, and how many have arrived at least. Absent if the transport does not count them. */
-  readonly counts?: { readonly taken: number; readonly arrived: number } | undefined;
+  readonly counts?: { readonly takenCount: number; readonly arrivedCount: number } | undefined;
 }
 
 /** Client-streaming methods have this type too: they write one response and return. */

@@ -8,11 +8,11 @@ import { ClientListResponse, type ConnectedClient, type SlowWatch } from "../../
 import type { ClientConnection } from "../../http2/server/client-connections.js";
 import type { Member } from "../../member/contract.js";
 import { generatedHeader } from "../../net/api/header.js";
+import { leaseHoldersOf } from "../../net/api/lease/lease-holders.js";
 import { type LongCall, resultFor } from "../../net/api/long-work.js";
 import { watchersOf } from "../../net/api/watch/watcher.js";
 import type { MemberExtensionContext } from "../../server/extension.js";
 import { datedCertificate } from "../../server/tls/expiry.js";
-import type { LeaseHolders } from "./lease-holders.js";
 import { clientLimits } from "./limits.js";
 
 interface WatchSummary {
@@ -23,14 +23,13 @@ interface WatchSummary {
 /** Returns the parts of an encoded ClientListResponse. Watches and leases are counted while the rate is measured. */
 export async function listClients(
   call: LongCall,
-  holders: LeaseHolders,
   { member, connections }: MemberExtensionContext,
 ): Promise<readonly Uint8Array[]> {
   const startedMs = performance.now();
   const readings = connections.list().map((connection) => ({ connection, calls: connection.calls }));
   const [watches, leases] = await Promise.all([
     resultFor(call, watchesByConnection(member)),
-    resultFor(call, holders.counts(member.leases)),
+    resultFor(call, leaseHoldersOf(member.leases).counts()),
     pause(clientLimits.rateMeasuredMs),
   ]);
   const describe = ({ connection, calls }: (typeof readings)[number]): ConnectedClient => {

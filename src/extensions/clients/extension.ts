@@ -1,16 +1,13 @@
 /** Who is connected to this member: the service quorate.v1.Clients, and the metrics of stuck watchers. */
 
-import type { LeaseId } from "../../base/brand.js";
 import { parseClientId } from "../../base/client-id.js";
 import { switchFlag } from "../../base/flags/flag-spec.js";
 import { type ClientCloseRequest, ClientListRequest, ClientsDefinition } from "../../gen/quorate.js";
 import { RpcStatus, StatusCode } from "../../http2/rpc.js";
 import { generatedHeader } from "../../net/api/header.js";
-import { withRequestListener } from "../../net/api/hear.js";
 import { type ServiceMethod, type UnaryService, unary } from "../../net/api/service.js";
 import type { Extension, MemberExtensionContext } from "../../server/extension.js";
 import { listClients } from "./client-list.js";
-import { LeaseHolders } from "./lease-holders.js";
 import { showStuck, stuckMetrics } from "./stuck-metrics.js";
 
 /** Both calls are about this member alone, and work without a leader. */
@@ -29,31 +26,16 @@ export const clients: Extension = {
   metrics: stuckMetrics,
   configure: (values) => {
     const namesClients = values.bool("metrics-name-clients");
-    return () => {
-      const holders = new LeaseHolders();
-      return {
-        wrapMethod: (method, { leases }) =>
-          method.path !== "/etcdserverpb.Lease/LeaseKeepAlive"
-            ? method
-            : withRequestListener(method, (lease, _caller, { connection }) => {
-                if (connection === undefined) return undefined;
-                connection.calls++;
-                holders.renewed(lease as LeaseId, connection.number, leases);
-                return undefined;
-              }),
-        methods: (context) => [clientList(holders, context), clientClose(context)],
-        join: ({ member, registry }) => ({
-          refreshMetrics: () => showStuck(registry.with(stuckMetrics), member, { namesClients }),
-        }),
-      };
-    };
+    return () => ({
+      methods: (context) => [clientList(context), clientClose(context)],
+      join: ({ member, registry }) => ({
+        refreshMetrics: () => showStuck(registry.with(stuckMetrics), member, { namesClients }),
+      }),
+    });
   },
 };
 
-function clientList(
-  holders: LeaseHolders,
-  context: MemberExtensionContext,
-): UnaryService<ClientListRequest, readonly Uint8Array[]> {
+function clientList(context: MemberExtensionContext): UnaryService<ClientListRequest, readonly Uint8Array[]> {
   return {
     kind: "unary",
     path: "/quorate.v1.Clients/ClientList",
@@ -64,7 +46,7 @@ function clientList(
     logged: "refusals",
     decode: (bytes) => ClientListRequest.decode(bytes),
     encode: (parts) => parts,
-    handle: (_request, _caller, call) => listClients(call, holders, context),
+    handle: (_request, _caller, call) => listClients(call, context),
   };
 }
 

@@ -41,9 +41,15 @@ export class BidiCall<Request, Response>
   /** Index of the first that was not taken. */
   private next = 0;
   private hasEnded = false;
-  readonly counts = { taken: 0, arrived: 0 };
+  takenCount = 0;
+  arrivedCount = 0;
   /** Data that arrived while the queue was full. */
   private unread: UnreadData | undefined;
+
+  /** The counts are fields of the call: with thousands of streams, an object of their own would cost each request a cache miss. */
+  get counts(): this {
+    return this;
+  }
 
   /** Starts the handler. Its requests come later. */
   start(endStream: boolean): void {
@@ -103,7 +109,7 @@ export class BidiCall<Request, Response>
 
   /** A compressed request may be a thousand times larger than its bytes, and a connection may have thousands of streams. */
   private get isQueueFull(): boolean {
-    const queued = this.queue.length - this.next;
+    const queued = this.isReady ? 0 : this.queue.length - this.next;
     if (queued === 0) return false;
     return queued >= http2Limits.queuedRequestsMax || this.encoding === "gzip" || this.account.isCongested;
   }
@@ -146,7 +152,7 @@ export class BidiCall<Request, Response>
   }
 
   private handOver(request: Request, bytes: number): void {
-    this.counts.arrived++;
+    this.arrivedCount++;
     if (this.isReady) this.give(request, bytes);
     else this.queue.push({ request, bytes });
   }
@@ -176,7 +182,7 @@ export class BidiCall<Request, Response>
   private give(request: Request, bytes: number): void {
     // Back-pressure: the client may send more only when the handler has taken requests.
     this.session.connection.receiving.consume(this.stream, bytes);
-    this.counts.taken++;
+    this.takenCount++;
     try {
       const done = this.taker!.take(request);
       if (done === undefined) return;

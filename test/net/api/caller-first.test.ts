@@ -96,13 +96,13 @@ function setUp({ isWithoutLeader = false, arrived = 0 } = {}) {
       responses.push(Buffer.from(concatBytes([method.encode(response)].flat() as Uint8Array[]))) > 0;
     const sink = { write, drained: async () => {} };
     const client = { responses, cancel: () => {} };
-    const counts = { taken: 0, arrived };
+    const counts = { takenCount: 0, arrivedCount: arrived };
     const takeEach = (taker: RequestTaker<unknown>) =>
       new Promise<void>((resolve, reject) => {
         client.cancel = () => reject(new Error("cancelled"));
         (async () => {
           for (const request of requests) {
-            counts.arrived = Math.max(arrived, ++counts.taken);
+            counts.arrivedCount = Math.max(arrived, ++counts.takenCount);
             await taker.take(request);
           }
         })().then(resolve, reject);

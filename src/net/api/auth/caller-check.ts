@@ -141,27 +141,35 @@ export class CallerCheck {
   ): (request: unknown) => Caller | Promise<Caller> {
     const { identification, clock } = this.deps;
     let caughtUpCount = 0;
-    // A stream of keep-alives outlasts its token. A new watch needs a valid one.
-    const known = (): Identity | undefined => (this.row.recheck === "login" ? right.confirm() : undefined);
-    return (request) => {
-      const caller = this.admitNow(request, call, untilMs, known());
-      if (caller !== undefined) {
-        right.admitted(caller.identity);
-        return caller;
-      }
-      const admit = (): Caller => {
-        const late = this.admit(request, call, untilMs, known());
-        right.admitted(late.identity);
-        return late;
-      };
-      if (cluster.isWithoutLeader || (counts !== undefined && counts.taken <= caughtUpCount)) return admit();
-      caughtUpCount = counts?.arrived ?? 0;
-      const caughtUp = identification.newestUsers(Math.min(untilMs, clock.monotonicMs() + catchUpMsMax));
-      return caughtUp.then(admit, (error: unknown) => {
-        if (!(error instanceof StoreError)) throw error;
-        return admit();
-      });
+    const admitLate = (request: unknown): Caller => {
+      const late = this.admit(request, call, untilMs, this.loginOf(right));
+      right.admitted(late.identity);
+      return late;
     };
+    const catchUpFor = (request: unknown): Caller | Promise<Caller> => {
+      const isCaughtUp = counts !== undefined && counts.takenCount <= caughtUpCount;
+      if (cluster.isWithoutLeader || isCaughtUp) return admitLate(request);
+      caughtUpCount = counts?.arrivedCount ?? 0;
+      const caughtUp = identification.newestUsers(Math.min(untilMs, clock.monotonicMs() + catchUpMsMax));
+      return caughtUp.then(
+        () => admitLate(request),
+        (error: unknown) => {
+          if (!(error instanceof StoreError)) throw error;
+          return admitLate(request);
+        },
+      );
+    };
+    return (request) => {
+      const caller = this.admitNow(request, call, untilMs, this.loginOf(right));
+      if (caller === undefined) return catchUpFor(request);
+      right.admitted(caller.identity);
+      return caller;
+    };
+  }
+
+  /** A stream of keep-alives outlasts its token. A new watch needs a valid one. */
+  private loginOf(right: CallRight): Identity | undefined {
+    return this.row.recheck === "login" ? right.confirm() : undefined;
   }
 
   /** `known`: stands for the call's token. Errors: InvalidAuthToken, and those of the row. */

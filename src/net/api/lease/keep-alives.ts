@@ -17,11 +17,13 @@ import type { Caller } from "../../../core/auth/caller.js";
 import type { KeptSeconds } from "../../../core/lease/renewal.js";
 import type { ResponseHeader } from "../../../core/mvcc/codec.js";
 import { headerBytes } from "../../../core/mvcc/encode.js";
-import type { RequestStream, RequestTaker, ResponseSink } from "../../../http2/rpc.js";
+import type { CallContext, RequestStream, RequestTaker, ResponseSink } from "../../../http2/rpc.js";
+import type { ClientConnection } from "../../../http2/server/client-connections.js";
 import type { Member } from "../../../member/contract.js";
 import { type MemoryAccount, MemoryUse } from "../../../memory/budget.js";
 import type { CallRow } from "../call-row.js";
 import type { AdmitCaller, BidiService } from "../service.js";
+import { type LeaseHolders, leaseHoldersOf } from "./lease-holders.js";
 
 type RenewingMember = Pick<Member, "header" | "leases">;
 
@@ -48,8 +50,7 @@ export function keepAliveMethod(
     decodeInPlace: decodeLeaseId,
     encode: encodeKeptAlive,
     encodeRequest: encodeLeaseId,
-    handle: (requests, admit, call, sink) =>
-      new KeepAlives(member, admit, sink, call.account).answer(requests),
+    handle: (requests, admit, call, sink) => new KeepAlives(member, admit, sink, call).answer(requests),
   };
 }
 
@@ -92,13 +93,24 @@ class KeepAlives implements RequestTaker<LeaseId> {
   private isHalted = false;
   private wake: (() => void) | undefined;
   private fail: (error: unknown) => void = () => {};
+  private readonly account: MemoryAccount;
+  /** Undefined for a forwarded stream. */
+  private readonly connection: ClientConnection | undefined;
+  private readonly holders: LeaseHolders;
+  /** The lease that this stream last gave to `holders`, and their `moves` at that time. */
+  private notedLease: LeaseId | undefined;
+  private notedMoves = 0;
 
   constructor(
     private readonly member: RenewingMember,
     private readonly admit: AdmitCaller<LeaseId>,
     private readonly sink: ResponseSink<KeepAliveAnswer>,
-    private readonly account: MemoryAccount,
-  ) {}
+    call: Pick<CallContext, "account" | "connection">,
+  ) {
+    this.account = call.account;
+    this.connection = call.connection;
+    this.holders = leaseHoldersOf(member.leases);
+  }
 
   /** Resolves when all requests are answered. Rejects with the first failure in their order, or with an error of the request stream. */
   answer(requests: RequestStream<LeaseId>): Promise<void> {
@@ -116,7 +128,19 @@ class KeepAlives implements RequestTaker<LeaseId> {
     return caller instanceof Promise ? caller.then((late) => this.renew(id, late)) : this.renew(id, caller);
   }
 
+  /** For `quorate clients`. A lookup by a lease's ID would add a tenth to the CPU time, so a stream with one lease notes it once. */
+  private noteHolder(id: LeaseId): void {
+    const { connection, holders } = this;
+    if (connection === undefined) return;
+    connection.calls++;
+    if (id === this.notedLease && holders.moves === this.notedMoves) return;
+    holders.renewed(id, connection.number);
+    this.notedLease = id;
+    this.notedMoves = holders.moves;
+  }
+
   private renew(id: LeaseId, caller: Caller): Promise<void> | undefined {
+    this.noteHolder(id);
     // Create the header before the renewal, so that its revision is not later. Otherwise a client could believe
     // that a lease is alive at a revision at which it was already revoked.
     const answer = new KeepAliveAnswer(this, id, this.member.header());
