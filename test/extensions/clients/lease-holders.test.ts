@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { finish } from "../../../../src/base/async/steps.js";
-import { LeaseHolders } from "../../../../src/net/api/lease/lease-holders.js";
+import { finish } from "../../../src/base/async/steps.js";
+import { LeaseHolders } from "../../../src/net/api/lease/lease-holders.js";
 
 test("ended leases are forgotten while nobody asks, so they cannot fill the memory", () => {
   const holders = new LeaseHolders({ has: (lease: bigint) => lease < 100n });
