@@ -9,8 +9,9 @@ import type { ExchangedPair } from "./format.js";
 export class Checksum {
   private crc: number;
 
-  constructor(prefix: Uint8Array) {
-    this.crc = crc32c(prefix);
+  /** `prefix`: undefined for chosen keys, whose checksum must differ from that of the whole store. */
+  constructor(prefix: Uint8Array | undefined) {
+    this.crc = prefix === undefined ? 1 : crc32c(prefix);
   }
 
   add({ key, value, lease }: ExchangedPair): void {

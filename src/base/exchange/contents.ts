@@ -6,7 +6,8 @@ import { base64Ambiguity, bytesOf, checkNotEscaped, readsAsBase64 } from "./read
 type LineOf<Kind> = Extract<Line, { readonly kind: Kind }>;
 
 interface OpenExport {
-  readonly prefix: Uint8Array;
+  /** Undefined for an export of chosen keys. */
+  readonly prefix: Uint8Array | undefined;
   readonly line: number;
   readonly reading: Reading;
   readonly checksum: Checksum;
@@ -17,6 +18,7 @@ export class Contents {
   readonly exported: Uint8Array[] = [];
   /** The export whose last line has not come yet. */
   private open: OpenExport | undefined;
+  private hasEndedExport = false;
   private hasLoosePairs = false;
   /** The first key, as long as all keys and values read as base64. */
   private base64Key: string | undefined;
@@ -28,7 +30,7 @@ export class Contents {
   ) {}
 
   get isEmpty(): boolean {
-    return !this.hasLoosePairs && this.exported.length === 0;
+    return !this.hasLoosePairs && !this.hasEndedExport;
   }
 
   /** Undefined unless an export lacks its last line so far. */
@@ -62,7 +64,7 @@ export class Contents {
     if (this.hasLoosePairs) throw new FormatError("an export begins here. Move the keys above into it");
     if (this.chosen === "base64")
       throw new FormatError("an export begins here, which cannot be read as base64");
-    const prefix = bytesOf(field, reading, "prefix");
+    const prefix = field === undefined ? undefined : bytesOf(field, reading, "prefix");
     this.open = { prefix, line, reading, checksum: new Checksum(prefix) };
   }
 
@@ -74,7 +76,8 @@ export class Contents {
       throw new FormatError(
         `the export that begins in line ${open.line} does not match its checksum, so it is damaged or was edited. If you edited it, ${this.isTable ? 'leave only "end" in this row' : 'replace this line with {"export":"end"}'}. Otherwise use another copy, or export again`,
       );
-    this.exported.push(open.prefix);
+    this.hasEndedExport = true;
+    if (open.prefix !== undefined) this.exported.push(open.prefix);
   }
 
   private pair(line: LineOf<"pair">, { reading, checksum }: OpenExport): ExchangedPair {
@@ -84,7 +87,7 @@ export class Contents {
   }
 
   private loosePair(line: LineOf<"pair">): ExchangedPair {
-    if (this.exported.length > 0)
+    if (this.hasEndedExport)
       throw new FormatError(`this key follows the end of the export. Move it above ${this.endText}`);
     const { chosen, isTable } = this;
     const { key, value } = line;

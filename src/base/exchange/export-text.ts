@@ -2,10 +2,10 @@
 import { Checksum } from "./checksum.js";
 import type { ExchangedPair, ExportFormat } from "./format.js";
 
-/** Yields whole lines. The last line comes only if `pages` ends without an error. Errors: those of `pages`. */
+/** Yields whole lines. `prefix`: undefined for chosen keys. The last line comes only if `pages` ends without an error. Errors: those of `pages`. */
 export async function* exportText(
   format: ExportFormat,
-  prefix: Uint8Array,
+  prefix: Uint8Array | undefined,
   pages: AsyncIterable<readonly ExchangedPair[]> | Iterable<readonly ExchangedPair[]>,
 ): AsyncGenerator<string, void, undefined> {
   const checksum = new Checksum(prefix);

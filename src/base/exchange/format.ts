@@ -10,6 +10,8 @@
  * The first line says that the file has all keys of a prefix, and the last that it was neither cut off nor changed (checksum.ts). Neither
  * has a time or a revision, so the same keys give the same file. Other files need neither line. A file can also be a table for
  * spreadsheets (rows.ts).
+ *
+ * An export of chosen keys, such as the results of a search, begins with {"export":"chosen"}. It is complete for no prefix.
  */
 import { base64Bytes, base64Text } from "../bytes.js";
 import { escapeControls } from "../text/printed-text.js";
@@ -30,7 +32,7 @@ export type Reading = (typeof readings)[number];
 export type Field = string | Uint8Array;
 
 export type Line =
-  | { readonly kind: "begin"; readonly prefix: Field; readonly reading: Reading }
+  | { readonly kind: "begin"; readonly prefix: Field | undefined; readonly reading: Reading }
   | { readonly kind: "pair"; readonly key: Field; readonly value: Field; readonly lease: bigint }
   | { readonly kind: "end"; readonly checksum: string | undefined };
 
@@ -52,13 +54,14 @@ export const expectedFormatText =
 
 /** The text of an export, without line ends. */
 export interface ExportFormat {
-  begin(prefix: Uint8Array): string;
+  /** `prefix`: undefined for chosen keys. */
+  begin(prefix: Uint8Array | undefined): string;
   pair(pair: ExchangedPair): string;
   end(checksum: string): string;
 }
 
 export const jsonFormat: ExportFormat = {
-  begin: (prefix) => `{"export":"begin",${field("prefix", prefix)}}`,
+  begin: (prefix) => (prefix ? `{"export":"begin",${field("prefix", prefix)}}` : '{"export":"chosen"}'),
   pair({ key, value, lease }) {
     const leaseField = lease === 0n ? "" : `,"lease":"${leaseText(lease)}"`;
     return `{${field("key", key)},${field("value", value)}${leaseField}}`;
@@ -80,6 +83,7 @@ function field(name: string, bytes: Uint8Array): string {
 
 const fieldNames = {
   begin: ["export", "prefix", "prefixBase64"],
+  chosen: ["export"],
   pair: ["key", "value", "keyBase64", "valueBase64", "lease"],
   end: ["export", "checksum"],
 } as const;
@@ -87,7 +91,7 @@ const fieldNames = {
 /** Errors: FormatError. */
 export function fromLine(line: string): Line {
   const object = objectOf(line);
-  const kind = object.export === "begin" || object.export === "end" ? object.export : "pair";
+  const kind = (["begin", "chosen", "end"] as const).find((mark) => mark === object.export) ?? "pair";
   const names = Object.keys(object);
   checkNames("field", names, fieldNames[kind]);
   const parsed = lineOf(kind, object);
@@ -97,10 +101,12 @@ export function fromLine(line: string): Line {
   return parsed;
 }
 
-function lineOf(kind: Line["kind"], object: Readonly<Record<string, unknown>>): Line {
+function lineOf(kind: keyof typeof fieldNames, object: Readonly<Record<string, unknown>>): Line {
   switch (kind) {
     case "begin":
       return { kind, prefix: fieldOf("prefix", object), reading: "text" };
+    case "chosen":
+      return { kind: "begin", prefix: undefined, reading: "text" };
     case "pair":
       return {
         kind,

@@ -28,8 +28,11 @@ const columnNames = ["key", "value", "lease", "export"] as const;
 
 /** The first row of an export says how its cells are escaped. 0.7.0 refuses the newer mark, whose cells it would misread. */
 const beginMark = "begin-2";
+/** The first row of an export of chosen keys, which has no prefix. */
+const chosenMark = "chosen";
 const readingOfMark = new Map<string, Reading>([
   [beginMark, "escaped"],
+  [chosenMark, "escaped"],
   ["begin", "escaped-0.7"],
 ]);
 
@@ -37,7 +40,7 @@ export function tableFormat(separator: string): ExportFormat {
   const row = (...cells: readonly string[]): string => tableRow(cells, separator);
   return {
     begin: (prefix) =>
-      `${tableMark}${columnNames.join(separator)}\n${row("", escapeCell(prefix), "", beginMark)}`,
+      `${tableMark}${columnNames.join(separator)}\n${prefix ? row("", escapeCell(prefix), "", beginMark) : row("", "", "", chosenMark)}`,
     pair: ({ key, value, lease }) =>
       row(
         escapeCell(key),
@@ -136,6 +139,6 @@ export class RowReader {
     if (!names.includes("lease"))
       throw new FormatError("the export has lost its column lease, so keys with a lease would never expire");
     this.hasBegun = true;
-    return { kind: "begin", prefix: value, reading };
+    return { kind: "begin", prefix: mark === chosenMark ? undefined : value, reading };
   }
 }
