@@ -1,5 +1,6 @@
 /** Exit codes, the errors that end a command, and the texts of failed calls as etcdctl prints them. */
-import { GrpcCode, grpcCodeName, isClientError, QuorateClientError, TlsError } from "../client/errors.js";
+import { ChangeError } from "../client/changes/change-error.js";
+import { GrpcCode, grpcCodeName, QuorateClientError, TlsError } from "../client/errors.js";
 
 /** Exit codes of etcd's tools. */
 export const ExitCode = {
@@ -38,6 +39,22 @@ export class CliExit extends Error {
   constructor(readonly exitCode: ExitCode) {
     super(`exit ${exitCode}`);
   }
+}
+
+const changeExitCodes: Readonly<Record<ChangeError["code"], ExitCode>> = {
+  compacted: ExitCode.Error,
+  interrupted: ExitCode.Interrupted,
+  "no-revision": ExitCode.Error,
+  "old-etcd": ExitCode.Error,
+  "store-full": ExitCode.Error,
+  "too-large": ExitCode.InvalidInput,
+};
+
+/** The exit code of an expected failure; undefined for any other error, which is a bug. */
+export function exitCodeOf(error: unknown): ExitCode | undefined {
+  if (error instanceof CliFailure) return error.exitCode;
+  if (error instanceof ChangeError) return changeExitCodes[error.code];
+  return error instanceof QuorateClientError ? ExitCode.Error : undefined;
 }
 
 /** A failure with the usual exit code, 1. */
@@ -85,21 +102,6 @@ export function clientErrorText(error: QuorateClientError): string {
     return error.message.startsWith(deadlineText) ? error.message : deadlineText;
   }
   return `rpc error: code = ${grpcCodeName(error.code)} desc = ${error.message}`;
-}
-
-/** True if nobody answered or the cluster has no leader, so that a later attempt can succeed. */
-export function isTemporary(error: unknown): boolean {
-  return isClientError(error, GrpcCode.Unavailable) || isClientError(error, GrpcCode.DeadlineExceeded);
-}
-
-/** Far above a member's limit, gRPC refuses the message before the member sees it. It refuses an answer with the same text. */
-export function isTooLarge(error: unknown): boolean {
-  if (isClientError(error, GrpcCode.InvalidArgument, "etcdserver: request is too large")) return true;
-  return isClientError(error, GrpcCode.ResourceExhausted) && error.message.includes("larger than max");
-}
-
-export function isTooManyOperations(error: unknown): boolean {
-  return isClientError(error, GrpcCode.InvalidArgument, "etcdserver: too many operations in txn request");
 }
 
 /** Returns the message of any error, for commands that continue after a failure. */

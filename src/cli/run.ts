@@ -4,10 +4,9 @@ import { checkRequired, type ParsedArguments, parseArguments, UsageError } from 
 import { helpFlagName } from "../base/flags/flag-spec.js";
 import { FlagValues } from "../base/flags/flag-values.js";
 import { escapeControls } from "../base/text/printed-text.js";
-import { QuorateClientError } from "../client/errors.js";
 import type { CommandContext } from "./command.js";
 import { rootCommand } from "./commands/index.js";
-import { CliExit, CliFailure, ExitCode, failureText } from "./failure.js";
+import { CliExit, ExitCode, exitCodeOf, failureText } from "./failure.js";
 import { allFlags, type CommandPath, findCommand, unknownCommandText } from "./find-command.js";
 import type { CliHost } from "./host.js";
 import type { Session } from "./session.js";
@@ -108,9 +107,10 @@ async function runCommand(path: CommandPath, parsed: ParsedArguments, host: CliH
 
 function reportFailure(error: unknown, host: CliHost): ExitCode {
   if (error instanceof CliExit) return error.exitCode;
-  if (!(error instanceof CliFailure || error instanceof QuorateClientError)) throw error;
+  const exitCode = exitCodeOf(error);
+  if (exitCode === undefined) throw error;
   host.error(`Error: ${failureText(error)}\n`);
-  return error instanceof CliFailure ? error.exitCode : ExitCode.Error;
+  return exitCode;
 }
 
 function rawArguments(path: CommandPath): ParsedArguments {

@@ -243,3 +243,18 @@ export function isClientError(error: unknown, code: GrpcCode, text?: string): er
     (text === undefined || error.message === text)
   );
 }
+
+/** True if nobody answered or the cluster has no leader, so that a later attempt can succeed. */
+export function isTemporary(error: unknown): boolean {
+  return isClientError(error, GrpcCode.Unavailable) || isClientError(error, GrpcCode.DeadlineExceeded);
+}
+
+/** Far above a member's limit, gRPC refuses the message before the member sees it. It refuses an answer with the same text. */
+export function isTooLarge(error: unknown): boolean {
+  if (isClientError(error, GrpcCode.InvalidArgument, "etcdserver: request is too large")) return true;
+  return isClientError(error, GrpcCode.ResourceExhausted) && error.message.includes("larger than max");
+}
+
+export function isTooManyOperations(error: unknown): boolean {
+  return isClientError(error, GrpcCode.InvalidArgument, "etcdserver: too many operations in txn request");
+}

@@ -119,6 +119,9 @@ const tlsNames = namesOf<TlsOptions>({
 });
 const authNames = namesOf<AuthOptions>({ user: true, password: true, token: true });
 
+/** It is declared here, because the dashboard compiles this file without the types of Node.js. */
+declare const process: { emitWarning(text: string, options: { code: string }): void };
+
 const reported = new Set<string>();
 
 /** Warns once about an option. It never shows the value, which may be a secret. */

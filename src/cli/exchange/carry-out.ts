@@ -1,30 +1,33 @@
 /** Writes a plan in one transaction if it fits, and otherwise says so. A dry run makes the same checks. */
+
+import type { Writer } from "../../client/changes/writer.js";
 import { QuorateClientError } from "../../client/index.js";
 import { failureText } from "../failure.js";
 import type { Report } from "./report.js";
-import type { Writer } from "./writer.js";
 
-/** Errors: CliFailure, QuorateClientError. */
+/** Errors: ChangeError, QuorateClientError. */
 export async function carryOut(writer: Writer, report: Report): Promise<void> {
-  if (writer.plan.size > 0) await (report.isDryRun ? rehearse : write)(writer, report);
+  await (report.isDryRun ? rehearse : write)(writer, report);
 }
 
-/** True if the changes need several transactions. Otherwise they are written, except in a dry run. */
-async function needsBatches(writer: Writer, report: Report): Promise<boolean> {
-  const knowsSpace = await writer.checkSpace();
-  if (await writer.writeAtOnce({ isDryRun: report.isDryRun })) return false;
-  await writer.checkLargest();
-  if (!knowsSpace)
-    report.warn("Warning: this user may not see how full the store is, so its free space is not checked.");
-  report.warn(
-    `The ${writer.plan.size} changes do not fit into one transaction, so clients can see a part of them. If the ${report.command} is interrupted, run it again.`,
-  );
-  return true;
+function writeAll(writer: Writer, report: Report): Promise<void> {
+  return writer.writeAll({
+    isDryRun: report.isDryRun,
+    onSeveral({ knowsSpace }) {
+      if (!knowsSpace)
+        report.warn(
+          "Warning: this user may not see how full the store is, so its free space is not checked.",
+        );
+      report.warn(
+        `The ${writer.plan.size} changes do not fit into one transaction, so clients can see a part of them. If the ${report.command} is interrupted, run it again.`,
+      );
+    },
+  });
 }
 
 async function rehearse(writer: Writer, report: Report): Promise<void> {
   try {
-    await needsBatches(writer, report);
+    await writeAll(writer, report);
   } catch (error) {
     // A user who may only read can still compare.
     if (!(error instanceof QuorateClientError)) throw error;
@@ -34,7 +37,7 @@ async function rehearse(writer: Writer, report: Report): Promise<void> {
 
 async function write(writer: Writer, report: Report): Promise<void> {
   try {
-    if (await needsBatches(writer, report)) await writer.writeInBatches();
+    await writeAll(writer, report);
   } catch (error) {
     const isUnknown = error instanceof QuorateClientError && error.mayHaveBeenApplied;
     if (isUnknown || writer.writtenCount > 0) {

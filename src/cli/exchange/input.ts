@@ -5,10 +5,10 @@ import type { Reading } from "../../base/exchange/format.js";
 import { ExchangeReader, errorAt, type ReadPair } from "../../base/exchange/reader.js";
 import { fileErrorText } from "../../base/file-error.js";
 import { quoteBytes } from "../../base/go/format.js";
+import { SortedPairs } from "../../client/changes/sorted-pairs.js";
+import type { Spool } from "../../client/changes/spool.js";
 import { CliFailure, cliError, ExitCode } from "../failure.js";
 import { gunzipIfCompressed } from "./gzip.js";
-import { SortedPairs } from "./sorted-pairs.js";
-import type { Spool } from "./spool.js";
 
 const readBytes = 1024 * 1024;
 
@@ -100,7 +100,7 @@ export function checkComplete({ exported, pairs }: Input, prefix: string, isAssu
   if (exported.length === 0 ? isAssumed : exported.some((each) => prefix.startsWith(each))) return;
   const text =
     exported.length === 0
-      ? "--delete needs a complete input, and this one lacks the first and the last line of an export. If you know that it has all keys of the prefix, add --assume-complete"
+      ? "--delete needs a complete input, and this one lacks the first and the last line of an export of a prefix. If you know that it has all keys of the prefix, add --assume-complete"
       : `--delete needs all keys of ${quoted(prefix)}, and the input is an export of ${exported.map(quoted).join(", ")}. Name that with --prefix`;
   throw new CliFailure(ExitCode.InvalidInput, text);
 }

@@ -2,9 +2,9 @@
 import { latin1ToBytes } from "../../base/bytes.js";
 import type { ChangeKind, Verdict } from "../../base/exchange/verdict.js";
 import { printableName } from "../../base/go/format.js";
+import type { Plan } from "../../client/changes/import-plan.js";
 import type { CliHost } from "../host.js";
 import { Progress } from "../progress.js";
-import type { Plan } from "./plan.js";
 
 const listedAs: Readonly<Record<Verdict, string | undefined>> = {
   create: "create",

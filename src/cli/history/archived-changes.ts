@@ -5,6 +5,7 @@
 import type { Revision } from "../../base/brand.js";
 import { intervalOf, KeySet, type KeySpan } from "../../base/collections/key-interval.js";
 import { escapeControls } from "../../base/text/printed-text.js";
+import type { RevisionPart } from "../../client/changes/change-source.js";
 import type { QuorateClient } from "../../client/index.js";
 import { gapsIn } from "../../core/timelines/timelines.js";
 import { type Candidate, Candidates } from "../../extensions/backups/candidates.js";
@@ -17,7 +18,6 @@ import { throwBackupFailure } from "../commands/backups/scratch-member.js";
 import { CliFailure, ExitCode } from "../failure.js";
 import { loggerOf } from "../global-flags.js";
 import type { CliHost } from "../host.js";
-import type { RevisionPart } from "./change-source.js";
 import type { SeriesListing } from "./own-series.js";
 import { ReplayedBackup } from "./replayed-backup.js";
 

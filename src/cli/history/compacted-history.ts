@@ -1,13 +1,15 @@
 /** The part of the history that the cluster has compacted. The backups, and the code that reads them, are not touched until it is needed. */
+
 import type { KeySpan } from "../../base/collections/key-interval.js";
 import { textFlag } from "../../base/flags/flag-spec.js";
+import type { RevisionPart } from "../../client/changes/change-source.js";
+import { ClusterChanges } from "../../client/changes/cluster-changes.js";
+import type { CompactedChanges } from "../../client/changes/history.js";
 import type { CommandContext } from "../command.js";
 import { identityVariable } from "../commands/backups/restore-flags.js";
 import { CliFailure, cliError } from "../failure.js";
 import type { ArchivedChanges } from "./archived-changes.js";
 import { askBackupLocation, refuseNamespace } from "./backup-location.js";
-import type { RevisionPart } from "./change-source.js";
-import { ClusterChanges } from "./cluster-changes.js";
 
 export const backupFlags = [
   textFlag("from", "directory or URL of the backups, for compacted revisions (default: ask the cluster)"),
@@ -20,7 +22,7 @@ export const backupFlags = [
 /** A bucket gets the log every 4 s. */
 const patienceMs = 12_000;
 
-export class CompactedHistory implements AsyncDisposable {
+export class CompactedHistory implements CompactedChanges, AsyncDisposable {
   /** True if `runsBack` has left revisions out, and said so. */
   isIncomplete = false;
   private hasHole = false;
@@ -32,7 +34,7 @@ export class CompactedHistory implements AsyncDisposable {
     private readonly first: bigint,
   ) {}
 
-  /** The compacted ones of these changes. Returns the revision from which the cluster has the rest. Errors: CliFailure, QuorateClientError. */
+  /** Errors: CliFailure, QuorateClientError. */
   async *changes(spans: readonly KeySpan[], from: bigint, to: bigint): AsyncGenerator<RevisionPart, bigint> {
     let [next, first] = [from, this.first];
     while (next < first && next <= to) {

@@ -3,11 +3,12 @@ import { base64Text } from "../../base/bytes.js";
 import { hexId, printableName } from "../../base/go/format.js";
 import { bytesAsText, escapeControls } from "../../base/text/printed-text.js";
 import { strictText } from "../../base/text/readable-text.js";
+import type { KeyChange } from "../../client/changes/change-source.js";
+import { isRough, type RevisionTime } from "../../client/changes/revision-times.js";
+import { kindOf, pastVerbs, type Summary } from "../../client/changes/summaries.js";
 import type { AuditLine } from "../../extensions/audit/line.js";
 import type { KeyValue } from "../../gen/kv.js";
-import type { KeyChange } from "./change-source.js";
-import { isRough, type RevisionTime, revisionTimeText } from "./revision-times.js";
-import { kindOf, type Summary } from "./summaries.js";
+import { revisionTimeText } from "./revision-times.js";
 
 /** When a revision was made, and by which call, as far as that is known. */
 export interface Origin {
@@ -17,8 +18,6 @@ export interface Origin {
   readonly noted: RevisionTime | undefined;
   readonly call: AuditLine | undefined;
 }
-
-const verbs = { create: "created", change: "changed", delete: "deleted" } as const;
 
 function timeOf({ timeMs, noted, call }: Origin): RevisionTime | undefined {
   const knownMs = call === undefined ? timeMs : Date.parse(call.time);
@@ -60,7 +59,7 @@ export class SummaryTable {
       String(origin.revision),
       timeText(origin) ?? "-",
       whoText(origin) ?? "-",
-      summary.text(verbs) + (summary.deletedLeased > 0 ? ` (${summary.deletedLeased} with a lease)` : ""),
+      summary.describe(printableName),
     ]);
     if (this.widths.length === 0) cells.unshift(["REVISION", "TIME", "WHO", "CHANGE"]);
     const lines = this.hasAuthors ? cells : cells.map((line) => line.toSpliced(2, 1));
@@ -84,7 +83,7 @@ export function changeText(change: KeyChange): string {
     const lease = kv.lease === 0n ? "" : `    with lease ${hexId(kv.lease, 16)}\n`;
     return `  ${sign} ${escapeControls(bytesAsText(kv.value))}\n${lease}`;
   };
-  return `${verbs[kindOf(change)]} ${printableName(change.key)}\n${valueText("-", change.before)}${valueText("+", change.after)}`;
+  return `${pastVerbs[kindOf(change)]} ${printableName(change.key)}\n${valueText("-", change.before)}${valueText("+", change.after)}`;
 }
 
 export function originFields(origin: Origin) {

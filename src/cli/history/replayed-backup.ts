@@ -8,6 +8,7 @@ import type { EpochMs, Revision } from "../../base/brand.js";
 import { type KeySet, keyAlone } from "../../base/collections/key-interval.js";
 import { limits } from "../../base/limits.js";
 import { silentLogger } from "../../base/logger.js";
+import type { KeyChange, RevisionPart } from "../../client/changes/change-source.js";
 import type { RevisionId, RevisionRecord } from "../../core/mvcc/contract.js";
 import { storedKey } from "../../core/mvcc/key-value.js";
 import type { MvccStore } from "../../core/mvcc/store.js";
@@ -24,7 +25,6 @@ import { nodeClock } from "../../server/process/node-clock.js";
 import { restoreStore } from "../../storage/etcd/restore-store.js";
 import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
 import { ScratchMember } from "../commands/backups/scratch-member.js";
-import type { KeyChange, RevisionPart } from "./change-source.js";
 
 /** The time of the revisions up to `revision`, back to the point before. Undefined if the archive does not know it well. */
 interface TimePoint {

@@ -1,17 +1,19 @@
 /** What an undo prints: its plan, the keys that it leaves, its result, and the command that undoes it. */
+
 import { prefixSpan } from "../../base/collections/key-interval.js";
+import { printableName } from "../../base/go/format.js";
 import { shell } from "../../base/text/printed-text.js";
+import { isDenied } from "../../client/changes/calls.js";
+import { ClusterChanges } from "../../client/changes/cluster-changes.js";
+import { isStoreFull } from "../../client/changes/quota-guard.js";
+import { RevisionList } from "../../client/changes/revision-list.js";
+import type { UndoPlan, UndoVerdict } from "../../client/changes/undo-plan.js";
+import type { Writer } from "../../client/changes/writer.js";
 import type { CommandContext } from "../command.js";
-import { isDenied } from "../exchange/calls.js";
 import { Report } from "../exchange/report.js";
-import type { Writer } from "../exchange/writer.js";
 import { cliError } from "../failure.js";
-import { isStoreFull } from "../quota-guard.js";
-import { ClusterChanges } from "./cluster-changes.js";
-import type { History } from "./open-history.js";
+import type { HistoryWithBackups } from "./open-history.js";
 import { printedCommand } from "./printed-command.js";
-import { RevisionList } from "./revision-list.js";
-import type { UndoPlan, UndoVerdict } from "./undo-plan.js";
 
 /** So many changes are listed before the question. A dry run lists all. */
 const listedMax = 10;
@@ -23,7 +25,7 @@ export class UndoReport extends Report {
 
   constructor(
     private readonly context: CommandContext,
-    private readonly undone: { readonly history: History; readonly revisions: RevisionList },
+    private readonly undone: { readonly history: HistoryWithBackups; readonly revisions: RevisionList },
   ) {
     super(context.host, "undo", context.flags.bool("dry-run"));
   }
@@ -44,19 +46,18 @@ export class UndoReport extends Report {
       throw cliError(`revision ${revisions} changed ${isPart ? `none of ${scope}` : "no key"}`);
     if (this.listed > listedMax) this.say(`… and ${this.listed - listedMax} more, which --dry-run lists`);
     const verbs = { create: "create", change: "change", delete: "delete" };
-    this.say(plan.size === 0 ? "There is nothing to write." : `The undo will ${plan.text(verbs)}`);
+    this.say(
+      plan.size === 0 ? "There is nothing to write." : `The undo will ${plan.text(verbs, printableName)}`,
+    );
     if (equal > 0) this.say(`Already as they were before: ${equal}`);
     if (newer > 0) this.say(`Left as they are, because they have changed since (newer): ${newer}`);
     if (leased > 0) this.say(`Left as they are, because they had or have a lease (leased): ${leased}`);
     if (isPart) this.say(`This covers only ${scope}. The revision may have changed others too.`);
   }
 
-  summarize({ size }: UndoPlan, { written, revisions, writtenCount, foundWritten }: Writer): void {
+  summarize({ size }: UndoPlan, { totalsText }: Writer): void {
     if (this.isDryRun) this.say("Dry run, nothing was written.");
-    if (this.isDryRun || size === 0) return;
-    const totals = `${written.create} created, ${written.change} changed, ${written.delete} deleted`;
-    const isAtomic = revisions.length <= 1 && (foundWritten === 0 || foundWritten === writtenCount);
-    this.say(`${totals}, ${isAtomic ? "atomically" : "in several transactions, so not atomically"}`);
+    else if (size > 0) this.say(totalsText);
   }
 
   /** Says what to do about a failed write. */
@@ -71,6 +72,9 @@ export class UndoReport extends Report {
     }
     // The usual remedy for a full store would remove the old values for good.
     const before = revisions.first - 1n;
+    const compact = printedCommand(this.context, `compact ${before}`);
+    this.warn(`This frees the older history, and keeps what the undo needs: ${compact}`);
+    this.warn("Then run the undo again. If space is still lacking, raise --quota-backend-bytes.");
     const save = shell`export --rev ${String(before)} --output keys.jsonl -- ${plan.prefix}`;
     this.warn(
       `Do not compact above revision ${before} before you have saved the keys: ${printedCommand(this.context, save)}`,

@@ -1,8 +1,9 @@
 /** Calls the cluster of a directory. It ignores ETCDCTL_… variables, which may be those of another cluster or of an application. */
 import { pause } from "../../base/timers.js";
+import { isTemporary } from "../../client/errors.js";
 import { connect, type QuorateClient, TlsError } from "../../client/index.js";
 import type { CommandContext } from "../command.js";
-import { cliError, failureText, isTemporary } from "../failure.js";
+import { cliError, failureText } from "../failure.js";
 import { expiryMs } from "./certificates.js";
 import type { Draft } from "./draft.js";
 import { rootPair } from "./layout.js";

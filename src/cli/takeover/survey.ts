@@ -1,4 +1,6 @@
 /** What `takeover` sees of a cluster that can have members of both kinds. */
+
+import { isTemporary } from "../../client/errors.js";
 import {
   AlarmType,
   AuthError,
@@ -7,7 +9,7 @@ import {
   type Member,
   type QuorateClient,
 } from "../../client/index.js";
-import { cliError, failureText, isTemporary } from "../failure.js";
+import { cliError, failureText } from "../failure.js";
 import type { Session } from "../session.js";
 
 export interface SurveyedMember

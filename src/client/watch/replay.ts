@@ -3,13 +3,22 @@
  * waits for its reader, and it does not resume.
  */
 import { pause } from "../../base/timers.js";
-import { WatchDefinition, type WatchResponse } from "../../gen/etcdserver.js";
+import { WatchDefinition, type WatchRequest, type WatchResponse } from "../../gen/etcdserver.js";
 import type { KeyRange } from "../bytes.js";
-import type { Connection } from "../connection/connection.js";
+import type { DuplexHandlers, DuplexStream } from "../connection/connection.js";
 import { clientMethod } from "../connection/method.js";
 import { GrpcCode, type QuorateClientError, unsentError, watchCanceled } from "../errors.js";
 
 export const watchMethod = clientMethod(WatchDefinition, "watch", "read");
+
+/** The part of a `Connection` that a replay needs. The dashboard has it on a WebSocket. */
+export interface ReplayConnection {
+  readonly callMs: number;
+  duplex(
+    method: typeof watchMethod,
+    handlers: DuplexHandlers<WatchResponse>,
+  ): Promise<Pick<DuplexStream<WatchRequest>, "send" | "pause" | "resume" | "cancel">>;
+}
 
 /** etcd drops a request for progress while the watch lags, so it is repeated. */
 const progressPauseMs = 50;
@@ -21,7 +30,7 @@ const silenceMsMin = 30_000;
  * Errors: `QuorateClientError`, `WatchCanceledError`.
  */
 export async function* replay(
-  connection: Connection,
+  connection: ReplayConnection,
   { key, rangeEnd }: KeyRange,
   startRevision: bigint,
 ): AsyncGenerator<WatchResponse, void, undefined> {

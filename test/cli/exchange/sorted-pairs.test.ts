@@ -3,15 +3,15 @@ import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { seededRandom } from "../../../src/base/prng.js";
-import { SortedPairs } from "../../../src/cli/exchange/sorted-pairs.js";
-import { Spool } from "../../../src/cli/exchange/spool.js";
+import { FileSpool } from "../../../src/cli/exchange/file-spool.js";
+import { SortedPairs } from "../../../src/client/changes/sorted-pairs.js";
 import { tempPathForSuite } from "../../support/vitest/fixtures.js";
 
 const directory = tempPathForSuite("spool");
 
 const secretOf = (key: string): Buffer => Buffer.alloc(8_000, `secret of ${key}`);
 
-async function sorted(keys: readonly string[], spool: Spool): Promise<SortedPairs> {
+async function sorted(keys: readonly string[], spool: FileSpool): Promise<SortedPairs> {
   const pairs = new SortedPairs(spool, 1_000_000);
   for (const [at, key] of keys.entries())
     await pairs.add({ key, value: secretOf(key), lease: 0n, line: at + 1 });
@@ -29,7 +29,7 @@ function openFiles(): readonly string[] {
 test("pairs that do not fit into memory come back in order, each key once, from a file that nobody can read", async () => {
   const random = seededRandom(1);
   const keys = Array.from({ length: 1_500 }, () => String.fromCharCode(random.below(256), random.below(8)));
-  const spool = new Spool({ TMPDIR: directory });
+  const spool = new FileSpool({ TMPDIR: directory });
   const read = await Array.fromAsync(await sorted(keys, spool), ({ key, value }) =>
     secretOf(key).equals(value) ? key : "wrong value",
   );
@@ -41,14 +41,14 @@ test("pairs that do not fit into memory come back in order, each key once, from 
 });
 
 test("two values for a key are found in different runs, and both lines are named", async () => {
-  const pairs = new SortedPairs(new Spool({ TMPDIR: directory }), 1);
+  const pairs = new SortedPairs(new FileSpool({ TMPDIR: directory }), 1);
   for (const [at, key] of ["b", "c", "a", "b"].entries())
     await pairs.add({ key, value: Buffer.of(at), lease: 0n, line: at + 1 });
   await expect(pairs.finder()("z")).rejects.toThrow("Line 4: line 1 has the same key");
 });
 
 test("only a large input needs a temporary directory", async () => {
-  const spool = new Spool({ TMPDIR: join(directory, "missing") });
+  const spool = new FileSpool({ TMPDIR: join(directory, "missing") });
   const keys = Array.from({ length: 1_200 }, (_, at) => String(at));
   await sorted(keys.slice(0, 100), spool);
   await expect(sorted(keys, spool)).rejects.toThrow("no such file or directory. Set TMPDIR");

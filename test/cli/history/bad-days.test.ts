@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { prefixSpan } from "../../../src/base/collections/key-interval.js";
-import { ClusterChanges } from "../../../src/cli/history/cluster-changes.js";
+import { ClusterChanges } from "../../../src/client/changes/cluster-changes.js";
 import type { QuorateClient } from "../../../src/client/index.js";
 import { startProxy } from "../../client/breaking-proxy.js";
 import { caughtUp, clientOf, server, startSites, typed } from "../../extensions/standby/sites.js";
@@ -58,6 +58,19 @@ test("at a full store, the advice saves the keys before a compaction removes the
     program: "quorate",
   });
   expect(saved.error).toContain("Exported 12 keys");
+});
+
+test("at a store that older history fills, the advised compaction lets the undo run, which spares a newer value", async () => {
+  const full = await server({ quotaBackendBytes: 1_000_000 });
+  const client = full.client();
+  await fillAndDelete(client, 12, 50_000);
+  const revision = await fillAndDelete(client, 5, 50_000);
+  await client.kv.put("app/0", "newer");
+  await expect.poll(async () => (await client.maintenance.status()).dbSizeInUse).toBeGreaterThan(800_000n);
+  const text = await typed(full, "undo", `${revision}`, patient);
+  const words = /^This frees .*: quorate (--endpoints.*)$/m.exec(text)![1]!.split(" ");
+  expect((await run([patient, ...words], { program: "quorate" })).exitCode).toBe(0);
+  await expect.poll(() => typed(full, "undo", `${revision}`, patient)).toMatch(/newer app\/0\n.*4 created/s);
 });
 
 test("a connection that breaks within a large revision loses and repeats no change", async () => {

@@ -1,6 +1,7 @@
 /** If these fail, a command prints a wrong time as if it were right, or `compact --keep` removes young history. */
 import { describe, expect, test } from "vitest";
-import { RevisionTimes, revisionTimeText, type TimeMark } from "../../../src/cli/history/revision-times.js";
+import { revisionTimeText } from "../../../src/cli/history/revision-times.js";
+import { RevisionTimes, type TimeMark } from "../../../src/client/changes/revision-times.js";
 import { startCluster, type TestCluster } from "../../../src/embedded/testing.js";
 import { run } from "../../support/fakes/fake-host.js";
 import { jsonLines } from "./printed.js";

@@ -4,8 +4,8 @@
  */
 import * as fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
-import { Writer } from "../../../src/cli/exchange/writer.js";
-import { UndoPlan } from "../../../src/cli/history/undo-plan.js";
+import { UndoPlan } from "../../../src/client/changes/undo-plan.js";
+import { Writer } from "../../../src/client/changes/writer.js";
 import { del, put, type WatchEvent } from "../../../src/client/index.js";
 import { startServer } from "../../../src/embedded/testing.js";
 import { run } from "../../support/fakes/fake-host.js";
@@ -69,10 +69,11 @@ async function play({ before, mistakes, after, atQuestion, racing }: Story): Pro
   }
   if (undone.size === 0) return;
   await applyAll(after);
-  const planned = (await client.kv.get(prefix)).header!.revision;
+  let planned = (await client.kv.get(prefix)).header!.revision;
   let race: Promise<void> | undefined;
   async function* stdin(): AsyncGenerator<Uint8Array> {
     await applyAll(atQuestion);
+    planned = (await client.kv.get(prefix)).header!.revision;
     race = applyAll(racing);
     yield Buffer.from("y\n");
   }
@@ -119,7 +120,7 @@ function judge(
     return;
   }
   expect([reverts.length, stateAfter(revert), isLeased], "a wrong write").toEqual([1, former, false]);
-  // No condition can see a key that comes and goes while the command runs.
+  // No condition can see a key that comes and goes while the command writes.
   const isUnseen = revert.prevKv === undefined && last.type === "delete";
   const seen = since.filter(({ kv }) => !isUnseen || kv.modRevision <= planned);
   expect(seen, "a later change was overwritten").toEqual([]);
@@ -145,6 +146,10 @@ test.each([
   [
     "later deletions are not read",
     () => replaceMethod(UndoPlan.prototype, "readLaterDeletions", () => async () => {}),
+  ],
+  [
+    "deletions during the question are not read",
+    () => replaceMethod(UndoPlan.prototype, "deletedSincePlan", () => async () => new Map()),
   ],
 ])("the property finds the mistake that %s", async (_mistake, plant) => {
   onTestFinished(plant());

@@ -3,8 +3,9 @@
 import { hexId } from "../../../base/go/format.js";
 import { parseInteger } from "../../../base/go/values.js";
 import { pause } from "../../../base/timers.js";
+import { isTemporary } from "../../../client/errors.js";
 import type { CallOptions, Member, QuorateClient } from "../../../client/index.js";
-import { badArguments, failureText, isTemporary, onlyArgument } from "../../failure.js";
+import { badArguments, failureText, onlyArgument } from "../../failure.js";
 import type { Session } from "../../session.js";
 
 export const memberArgument = "<memberID or name>";

@@ -1,6 +1,7 @@
 /** Polls the member list for commands that wait for a membership change, which no watch reports. */
+
+import { isTemporary } from "../../../client/errors.js";
 import type { Member, QuorateClient } from "../../../client/index.js";
-import { isTemporary } from "../../failure.js";
 import type { Session } from "../../session.js";
 
 export const lookIntervalMs = 500;

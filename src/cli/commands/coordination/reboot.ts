@@ -4,6 +4,7 @@ import { switchFlag } from "../../../base/flags/flag-spec.js";
 import { escapeControls } from "../../../base/text/printed-text.js";
 import { timestampText } from "../../../base/text/quantities.js";
 import { pause } from "../../../base/timers.js";
+import { isTemporary } from "../../../client/errors.js";
 import type { QuorateClient } from "../../../client/index.js";
 import { readMachineIds } from "../../../extensions/reboots/machine-ids.js";
 import {
@@ -32,7 +33,7 @@ import {
 } from "../../../extensions/reboots/rules/slots.js";
 import { type MachineStatus, machinesOf } from "../../../extensions/reboots/rules/status.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../../command.js";
-import { badArguments, CliFailure, cliError, ExitCode, failureText, isTemporary } from "../../failure.js";
+import { badArguments, CliFailure, cliError, ExitCode, failureText } from "../../failure.js";
 import {
   clusterStore,
   commitChange,

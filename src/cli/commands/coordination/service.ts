@@ -6,7 +6,7 @@ import { durationFlag, intFlag, listFlag, secretFlag, textFlag } from "../../../
 import type { FlagValues } from "../../../base/flags/flag-values.js";
 import { escapeControls } from "../../../base/text/printed-text.js";
 import { pause } from "../../../base/timers.js";
-import { GrpcCode, isClientError, TlsError } from "../../../client/errors.js";
+import { GrpcCode, isClientError, isTemporary, TlsError } from "../../../client/errors.js";
 import {
   RecipeError,
   type RegisterOptions,
@@ -20,14 +20,7 @@ import {
   subcommands,
   untilAborted,
 } from "../../command.js";
-import {
-  badArguments,
-  cliError,
-  failureText,
-  isTemporary,
-  onlyArgument,
-  twoArguments,
-} from "../../failure.js";
+import { badArguments, cliError, failureText, onlyArgument, twoArguments } from "../../failure.js";
 
 /** Runs `act` with the services that the flags describe. Errors of the recipe become bad arguments. */
 async function withServices(

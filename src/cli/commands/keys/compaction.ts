@@ -37,7 +37,7 @@ async function compactOlder(context: CommandContext): Promise<void> {
   const keep = formatDurationMs(keepMs);
   if (revision === undefined)
     throw cliError(
-      `no revision is known to be older than ${keep}: ${times.reachText()}; name a revision instead`,
+      `no revision is known to be older than ${keep}: ${times.reachText(Date.now())}; name a revision instead`,
     );
   try {
     await compact(context, revision);

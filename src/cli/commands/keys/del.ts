@@ -6,9 +6,9 @@ import { printableName, quoteBytes } from "../../../base/go/format.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
 import { pause } from "../../../base/timers.js";
 import { type KeyRange, toKeyRange } from "../../../client/bytes.js";
+import { boundedPages } from "../../../client/changes/calls.js";
 import type { DeleteOptions } from "../../../client/index.js";
 import type { CommandContext, CommandSpec } from "../../command.js";
-import { boundedPages } from "../../exchange/calls.js";
 import { badArguments } from "../../failure.js";
 import { printedCommand } from "../../history/printed-command.js";
 

@@ -1,9 +1,13 @@
 /** `history`: lists the revisions that changed some keys, or shows all changes of one revision. */
+
 import { oneKey } from "../../../base/collections/key-interval.js";
 import { switchFlag, textFlag, uintFlag } from "../../../base/flags/flag-spec.js";
 import { parseSince, timeExamples } from "../../../base/text/parse-time.js";
+import { messageBytes } from "../../../client/changes/calls.js";
+import { changesOf, type History, requireRevisions } from "../../../client/changes/history.js";
+import type { RevisionTimes } from "../../../client/changes/revision-times.js";
+import { newestSummaries } from "../../../client/changes/summaries.js";
 import type { CommandContext, CommandSpec } from "../../command.js";
-import { messageBytes } from "../../exchange/calls.js";
 import { badArguments, CliFailure, cliError, ExitCode } from "../../failure.js";
 import { Authors } from "../../history/authors.js";
 import { backupFlags } from "../../history/compacted-history.js";
@@ -16,16 +20,8 @@ import {
   SummaryTable,
   summaryFields,
 } from "../../history/history-text.js";
-import {
-  changesOf,
-  type History,
-  namedKeys,
-  openHistory,
-  prefixFlag,
-  requireRevisions,
-} from "../../history/open-history.js";
-import { type RevisionTimes, readRevisionTimes } from "../../history/revision-times.js";
-import { newestSummaries } from "../../history/summaries.js";
+import { type HistoryWithBackups, namedKeys, openHistory, prefixFlag } from "../../history/open-history.js";
+import { readRevisionTimes } from "../../history/revision-times.js";
 
 export const historyCommand: CommandSpec = {
   use: "history [options] [revision] [key]",
@@ -81,7 +77,7 @@ function readSince({ flags }: CommandContext): number | undefined {
 function firstSince({ host }: CommandContext, times: RevisionTimes, sinceMs: number): bigint {
   const before = times.revisionAt(sinceMs);
   if (before !== undefined) return before + 1n;
-  host.error(`Note: ${times.reachText()}, so this may also list changes from before --since.\n`);
+  host.error(`Note: ${times.reachText(Date.now())}, so this may also list changes from before --since.\n`);
   return 0n;
 }
 
@@ -94,7 +90,11 @@ async function noteKeyOfName({ host, session }: CommandContext, number: string):
     host.error(`Note: ${number} is read as a revision. For the key ${number}, add --is-key.\n`);
 }
 
-async function list(context: CommandContext, history: History, sinceMs: number | undefined): Promise<void> {
+async function list(
+  context: CommandContext,
+  history: HistoryWithBackups,
+  sinceMs: number | undefined,
+): Promise<void> {
   const { flags, host } = context;
   const session = await context.session();
   const { printer } = session;

@@ -7,15 +7,15 @@ import type { FlagValues } from "../../../base/flags/flag-values.js";
 import { printableName } from "../../../base/go/format.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
 import { escapeControls } from "../../../base/text/printed-text.js";
+import { messageBytes } from "../../../client/changes/calls.js";
+import { Plan } from "../../../client/changes/import-plan.js";
+import { Target } from "../../../client/changes/target.js";
+import { Writer } from "../../../client/changes/writer.js";
 import type { CommandContext, CommandSpec } from "../../command.js";
-import { messageBytes } from "../../exchange/calls.js";
 import { carryOut } from "../../exchange/carry-out.js";
+import { FileSpool } from "../../exchange/file-spool.js";
 import { checkComplete, openFile, readInput, type Selection, type Source } from "../../exchange/input.js";
-import { Plan } from "../../exchange/plan.js";
 import { ImportReport } from "../../exchange/report.js";
-import { Spool } from "../../exchange/spool.js";
-import { Target } from "../../exchange/target.js";
-import { Writer } from "../../exchange/writer.js";
 import { badArguments, CliFailure, ExitCode } from "../../failure.js";
 
 export const importCommand: CommandSpec = {
@@ -62,7 +62,7 @@ then keep the lease that they have, or get the one that they had. If that has en
       path === "-"
         ? { parts: host.stdin, sizeBytes: undefined, close: async () => {} }
         : await openFile(path);
-    await using spool = new Spool(host.environment);
+    await using spool = new FileSpool(host.environment);
     const report = new ImportReport(host, "import", flags.bool("dry-run"));
     try {
       await importKeys(context, selection, { source, spool, report });
@@ -110,7 +110,7 @@ async function importKeys(
     source,
     spool,
     report,
-  }: { readonly source: Source; readonly spool: Spool; readonly report: ImportReport },
+  }: { readonly source: Source; readonly spool: FileSpool; readonly report: ImportReport },
 ): Promise<void> {
   const { flags, host } = context;
   const isDryRun = flags.bool("dry-run");

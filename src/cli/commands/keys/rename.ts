@@ -7,6 +7,8 @@
 import { concatBytes } from "../../../base/bytes.js";
 import { printableName } from "../../../base/go/format.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
+import { QuotaGuard } from "../../../client/changes/quota-guard.js";
+import { isTooLarge, isTooManyOperations } from "../../../client/errors.js";
 import {
   compare,
   del,
@@ -18,9 +20,8 @@ import {
   type TxnBuilder,
 } from "../../../client/index.js";
 import type { CommandSpec } from "../../command.js";
-import { badArguments, type CliFailure, cliError, isTooLarge, isTooManyOperations } from "../../failure.js";
+import { badArguments, type CliFailure, cliError } from "../../failure.js";
 import { Progress } from "../../progress.js";
-import { QuotaGuard } from "../../quota-guard.js";
 
 /** Each key needs two conditions, and a member accepts 128 in a transaction (`--max-txn-ops`). */
 const stepKeysMax = 64;

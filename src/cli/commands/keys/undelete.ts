@@ -4,17 +4,17 @@ import { bytesToLatin1 } from "../../../base/bytes.js";
 import { oneKey } from "../../../base/collections/key-interval.js";
 import { printableName } from "../../../base/go/format.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
+import { messageBytes } from "../../../client/changes/calls.js";
+import { RevisionList } from "../../../client/changes/revision-list.js";
+import { newestSummaries } from "../../../client/changes/summaries.js";
+import { Target } from "../../../client/changes/target.js";
+import { UndoPlan } from "../../../client/changes/undo-plan.js";
+import { Writer } from "../../../client/changes/writer.js";
 import type { CommandSpec } from "../../command.js";
-import { messageBytes } from "../../exchange/calls.js";
-import { Spool } from "../../exchange/spool.js";
-import { Target } from "../../exchange/target.js";
-import { Writer } from "../../exchange/writer.js";
+import { FileSpool } from "../../exchange/file-spool.js";
 import { type CliFailure, cliError, onlyArgument } from "../../failure.js";
 import { backupFlags } from "../../history/compacted-history.js";
 import { openHistory } from "../../history/open-history.js";
-import { RevisionList } from "../../history/revision-list.js";
-import { newestSummaries } from "../../history/summaries.js";
-import { UndoPlan } from "../../history/undo-plan.js";
 
 export const undeleteCommand: CommandSpec = {
   use: "undelete [options] <key>",
@@ -35,7 +35,7 @@ It refuses a key that had a lease, such as a lock, because that key would never 
     if (last === undefined) throw refuse("has no history: it never existed, or a compaction has removed it");
     if (last.counts.delete === 0) throw refuse("exists");
     const target = await Target.open(client, bytesToLatin1(key));
-    await using spool = new Spool(context.host.environment);
+    await using spool = new FileSpool(context.host.environment);
     const plan = new UndoPlan({ revisions: RevisionList.of([last.revision]) }, { history, target, spool });
     await plan.make();
     const before = last.revision - 1n;

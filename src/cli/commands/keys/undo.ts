@@ -1,17 +1,17 @@
 /** `undo`: reverts revisions. It makes the whole plan first, shows it, and only then writes. */
 import { bytesToLatin1 } from "../../../base/bytes.js";
 import { switchFlag } from "../../../base/flags/flag-spec.js";
+import { messageBytes } from "../../../client/changes/calls.js";
+import { RevisionList } from "../../../client/changes/revision-list.js";
+import { Target } from "../../../client/changes/target.js";
+import { UndoPlan } from "../../../client/changes/undo-plan.js";
+import { Writer } from "../../../client/changes/writer.js";
 import type { CommandContext, CommandSpec } from "../../command.js";
-import { messageBytes } from "../../exchange/calls.js";
 import { carryOut } from "../../exchange/carry-out.js";
-import { Spool } from "../../exchange/spool.js";
-import { Target } from "../../exchange/target.js";
-import { Writer } from "../../exchange/writer.js";
+import { FileSpool } from "../../exchange/file-spool.js";
 import { badArguments, CliFailure, cliError, ExitCode } from "../../failure.js";
 import { backupFlags } from "../../history/compacted-history.js";
 import { namedKeys, openHistory, prefixFlag } from "../../history/open-history.js";
-import { RevisionList } from "../../history/revision-list.js";
-import { UndoPlan } from "../../history/undo-plan.js";
 import { UndoReport } from "../../history/undo-report.js";
 import type { CliHost } from "../../host.js";
 import { LineReader } from "../../standard-input.js";
@@ -44,13 +44,17 @@ completes it. It prints the command that undoes it. A large revision needs twice
     if (revisionsText === undefined || positional.length > 2)
       throw badArguments("undo command needs a revision, which quorate history shows, and at most one key");
     const revisions = RevisionList.parse(revisionsText);
+    if (revisions === undefined)
+      throw badArguments(
+        `${JSON.stringify(revisionsText)} is no revision, such as 7, 7-9 or 7,12. For a key, see quorate history`,
+      );
     const named = namedKeys(key, flags);
     const history = await openHistory(context, named);
     const target = await Target.open(
       (await context.session()).client(),
       bytesToLatin1(history.spans[0]!.key),
     );
-    await using spool = new Spool(host.environment);
+    await using spool = new FileSpool(host.environment);
     using report = new UndoReport(context, { history, revisions });
     const plan = new UndoPlan(
       {

@@ -1,8 +1,9 @@
 /** The loop of `setup apply`: it takes the steps that `next-step.ts` chooses, and keeps the time for its waits. */
 import { escapeControls } from "../../../base/text/printed-text.js";
 import { pause } from "../../../base/timers.js";
+import { isTemporary } from "../../../client/errors.js";
 import type { CommandContext } from "../../command.js";
-import { CliFailure, cliError, ExitCode, failureText, isTemporary } from "../../failure.js";
+import { CliFailure, cliError, ExitCode, failureText } from "../../failure.js";
 import type { Host } from "../plan.js";
 import { nameOf, planText, stepText } from "./describe.js";
 import { nextStep } from "./next-step.js";

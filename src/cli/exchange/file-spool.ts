@@ -1,26 +1,25 @@
 /**
- * Lists that may not fit into memory. Beyond some megabytes they go to a temporary file. That file has no name, so it disappears with the
+ * The spool of the commands. Beyond some megabytes, its blocks go to a temporary file. That file has no name, so it disappears with the
  * process, however that ends. It is encrypted with a key that only this process knows, because values are often secrets.
  */
+
 import { createCipheriv, randomBytes } from "node:crypto";
 import { type FileHandle, open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { deserialize, serialize } from "node:v8";
 import { fileErrorText } from "../../base/file-error.js";
+import type { Block, Spool } from "../../client/changes/spool.js";
 import { writeParts } from "../../storage/write-parts.js";
 import { type CliFailure, cliError } from "../failure.js";
 import type { CliHost } from "../host.js";
 
 /** A usual import needs no file, and so works on a read-only file system. */
 const memoryBytesMax = 8 * 1024 * 1024;
-/** A merge holds one block of each list. */
-const blockBytes = 128 * 1024;
 
-type Block = Uint8Array | { readonly offsetBytes: number; readonly sizeBytes: number };
+type StoredBytes = Uint8Array | { readonly offsetBytes: number; readonly sizeBytes: number };
 
-/** Holds the blocks of several lists. Only one call at a time may add a block. */
-export class Spool {
+export class FileSpool implements Spool {
   private readonly key = randomBytes(32);
   private file: FileHandle | undefined;
   private memoryBytes = 0;
@@ -32,8 +31,13 @@ export class Spool {
     this.directory = environment.TMPDIR || tmpdir();
   }
 
-  /** Errors: CliFailure. */
-  async add(bytes: Uint8Array): Promise<Block> {
+  /** Errors, also those of the block: CliFailure. */
+  async keep<Item>(items: readonly Item[]): Promise<Block<Item>> {
+    const stored = await this.add(serialize(items));
+    return async () => deserialize(await this.read(stored));
+  }
+
+  private async add(bytes: Uint8Array): Promise<StoredBytes> {
     if (this.memoryBytes + bytes.length <= memoryBytesMax) {
       this.memoryBytes += bytes.length;
       return bytes;
@@ -53,8 +57,7 @@ export class Spool {
     return { offsetBytes, sizeBytes: bytes.length };
   }
 
-  /** Errors: CliFailure. */
-  async read(block: Block): Promise<Uint8Array> {
+  private async read(block: StoredBytes): Promise<Uint8Array> {
     if (block instanceof Uint8Array) return block;
     const { offsetBytes, sizeBytes } = block;
     const bytes = Buffer.allocUnsafe(sizeBytes);
@@ -79,39 +82,5 @@ export class Spool {
   private failure(reason: string): CliFailure {
     const text = `temporary file in ${this.directory}: ${reason}. Set TMPDIR to a directory with space for the keys and values`;
     return cliError(text);
-  }
-}
-
-export interface SpooledPair {
-  readonly key: string;
-  readonly value?: Uint8Array | undefined;
-}
-
-/** The memory of an item, with an estimate for its objects. */
-export function heldBytes({ key, value }: SpooledPair): number {
-  return key.length + (value?.length ?? 0) + 200;
-}
-
-export class SpooledList<Item extends SpooledPair> {
-  private readonly blocks: Block[] = [];
-  private tail: Item[] = [];
-  private tailBytes = 0;
-
-  constructor(private readonly spool: Spool) {}
-
-  async add(item: Item): Promise<void> {
-    this.tail.push(item);
-    this.tailBytes += heldBytes(item);
-    if (this.tailBytes < blockBytes) return;
-    const bytes = serialize(this.tail);
-    this.tail = [];
-    this.tailBytes = 0;
-    this.blocks.push(await this.spool.add(bytes));
-  }
-
-  async *[Symbol.asyncIterator](): AsyncGenerator<Item, void, undefined> {
-    for (const block of this.blocks)
-      for (const item of deserialize(await this.spool.read(block)) as readonly Item[]) yield item;
-    for (const item of this.tail) yield item;
   }
 }

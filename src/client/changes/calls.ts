@@ -1,12 +1,17 @@
 /** Helpers for the calls of export, import and undo, which outlast an election and keep their messages small. */
 import { backoffMs } from "../../base/backoff.js";
 import { pause } from "../../base/timers.js";
-import type { KeyRange } from "../../client/bytes.js";
-import { isOverload } from "../../client/errors.js";
-import { GrpcCode, isClientError, QuorateClientError } from "../../client/index.js";
-import { pagesOf } from "../../client/services/pages.js";
 import type { RangeResponse } from "../../gen/etcdserver.js";
-import { isTemporary, isTooLarge } from "../failure.js";
+import type { KeyRange } from "../bytes.js";
+import {
+  GrpcCode,
+  isClientError,
+  isOverload,
+  isTemporary,
+  isTooLarge,
+  QuorateClientError,
+} from "../errors.js";
+import { pagesOf } from "../services/pages.js";
 
 /**
  * The members decide how large a request may be. Nobody knows the size of values before they arrive, so an answer is refused at its first

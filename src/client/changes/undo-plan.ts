@@ -2,19 +2,22 @@
  * Compares the changes of some revisions with the cluster, and lists the writes that revert them. It writes nothing.
  *
  * A key is reverted to what it was before the first of these revisions, if no other revision has changed it since. For a key that exists,
- * its last revision shows that, and the write has it as a condition. A deleted key has no revision, so its later history is read too.
+ * its last revision shows that, and the write has it as a condition. A deleted key has no revision, so its later history is read too,
+ * and again when the writes begin: somebody may have taken minutes to agree to them.
  */
+
 import { bytesToLatin1 } from "../../base/bytes.js";
 import type { ChangeKind, KeyState } from "../../base/exchange/verdict.js";
-import { mapConcurrently } from "../exchange/calls.js";
-import type { Change } from "../exchange/plan.js";
-import { SortedList } from "../exchange/sorted-list.js";
-import { type Spool, SpooledList } from "../exchange/spool.js";
-import { requestBytes, type Target, type WantedPair } from "../exchange/target.js";
-import type { WritePlan } from "../exchange/writer.js";
-import { changesOf, type History, narrowed, requireRevisions } from "./open-history.js";
+import { mapConcurrently } from "./calls.js";
+import { ClusterChanges } from "./cluster-changes.js";
+import { changesOf, type History, narrowed, requireRevisions } from "./history.js";
+import type { Change } from "./import-plan.js";
 import type { RevisionList } from "./revision-list.js";
+import { SortedList } from "./sorted-list.js";
+import { type Spool, SpooledList } from "./spool.js";
 import { Tally } from "./summaries.js";
+import { requestBytes, type Target, type WantedPair } from "./target.js";
+import type { WritePlan } from "./writer.js";
 
 /** "equal": as before the revisions already. "newer": changed since. "leased": it had a lease, or has one. */
 export type UndoVerdict = ChangeKind | "equal" | "newer" | "leased";
@@ -48,6 +51,8 @@ export class UndoPlan extends Tally implements WritePlan {
   /** Deletions come last, so a key that has moved is never missing under both names. */
   private readonly puts: SpooledList<Change>;
   private readonly deletions: SpooledList<Change>;
+  /** The keys that the revisions have deleted. */
+  private readonly deleted = new Tally();
 
   constructor(
     private readonly options: UndoOptions,
@@ -59,13 +64,13 @@ export class UndoPlan extends Tally implements WritePlan {
     this.deletions = new SpooledList(parts.spool);
   }
 
-  /** Errors: CliFailure, QuorateClientError. */
+  /** Errors: ChangeError, QuorateClientError, and those of the spool and the backups. */
   async make(): Promise<void> {
     const { history, target } = this.parts;
     const { revisions, onBatch, onProgress } = this.options;
     requireRevisions(history.source, revisions.first, revisions.last);
-    const { count, deleted } = await this.readRevisions();
-    if (deleted.size > 0) await this.readLaterDeletions(deleted.prefix);
+    const count = await this.readRevisions();
+    if (this.deleted.size > 0) await this.readLaterDeletions();
     await this.steps.flush();
     const compared = mapConcurrently(target.batches(this.reversals()), async (items) => ({
       items,
@@ -81,13 +86,18 @@ export class UndoPlan extends Tally implements WritePlan {
   }
 
   async *changes(): AsyncGenerator<Change, void, undefined> {
-    yield* this.puts;
+    const deletedSince = await this.deletedSincePlan();
+    for await (const change of this.puts) {
+      const revision = deletedSince.get(change.key);
+      // No key exists with the revision of its deletion, so this condition fails.
+      yield revision === undefined ? change : { ...change, revision };
+    }
     yield* this.deletions;
   }
 
-  private async readRevisions(): Promise<{ readonly count: number; readonly deleted: Tally }> {
+  /** Returns the number of their changes. */
+  private async readRevisions(): Promise<number> {
     const { revisions, onProgress } = this.options;
-    const deleted = new Tally();
     let count = 0;
     for await (const { revision, changes } of changesOf(
       this.parts.history,
@@ -100,19 +110,31 @@ export class UndoPlan extends Tally implements WritePlan {
         const hadLease = (before?.lease ?? 0n) !== 0n;
         const reversal = { key, value: before?.value, hadLease, revision: after?.modRevision ?? 0n };
         await this.steps.add(isUndone ? reversal : { key });
-        if (isUndone && after === undefined) deleted.add("delete", key);
+        if (isUndone && after === undefined) this.deleted.add("delete", key);
       }
       if (isUndone) count += changes.length;
       onProgress?.("Collecting", count, undefined);
     }
-    return { count, deleted };
+    return count;
   }
 
-  private async readLaterDeletions(prefix: Uint8Array): Promise<void> {
-    const history = narrowed(this.parts.history, prefix);
+  private async readLaterDeletions(): Promise<void> {
+    const history = narrowed(this.parts.history, this.deleted.prefix);
     for await (const { changes } of changesOf(history, this.options.revisions.last + 1n, history.source.last))
       for (const { key, after } of changes)
         if (after === undefined) await this.steps.add({ key: bytesToLatin1(key) });
+  }
+
+  /** The revisions of the deletions since the plan, by key. Compacted ones are skipped: this plan may have the last copy of the old values. */
+  private async deletedSincePlan(): Promise<ReadonlyMap<string, bigint>> {
+    const found = new Map<string, bigint>();
+    if (this.counts.create === 0) return found;
+    const { source: planned, spans } = narrowed(this.parts.history, this.deleted.prefix);
+    const source = await ClusterChanges.open(this.parts.target.client, spans[0]!.key);
+    const from = source.first > planned.last ? source.first : planned.last + 1n;
+    for await (const { revision, changes } of changesOf({ source, spans }, from, source.last))
+      for (const { key, after } of changes) if (after === undefined) found.set(bytesToLatin1(key), revision);
+    return found;
   }
 
   /** Joins the steps of each key, which are in the order of their revisions. */

@@ -1,12 +1,13 @@
 /** The history that a cluster still has. It is read by watches, so the members check the permissions, and etcd can serve it too. */
 import { bytesToLatin1, emptyBytes } from "../../base/bytes.js";
 import { hasKey, intervalOf, type KeySpan, prefixSpan } from "../../base/collections/key-interval.js";
-import { type QuorateClient, WatchCanceledError } from "../../client/index.js";
-import { keepsOrder } from "../../client/live/progress.js";
 import { type Event, Event_EventType } from "../../gen/kv.js";
-import { callWithRetries, isCompacted, isDenied } from "../exchange/calls.js";
-import { type CliFailure, cliError, isTemporary } from "../failure.js";
+import { GrpcCode, isTemporary, unsentError, WatchCanceledError } from "../errors.js";
+import { keepsOrder } from "../live/progress.js";
+import { callWithRetries, isCompacted, isDenied } from "./calls.js";
+import { ChangeError } from "./change-error.js";
 import type { ChangeSource, KeyChange, RevisionPart } from "./change-source.js";
+import type { StoreClient } from "./store-client.js";
 
 /** Broken watches in a row that brought nothing. */
 const breaksMax = 5;
@@ -19,7 +20,7 @@ interface Position {
 
 export class ClusterChanges implements ChangeSource {
   private constructor(
-    private readonly client: QuorateClient,
+    private readonly client: StoreClient,
     readonly first: bigint,
     readonly last: bigint,
     /** False for an old etcd, whose progress notifications can overtake events. */
@@ -27,7 +28,7 @@ export class ClusterChanges implements ChangeSource {
   ) {}
 
   /** `key`: any that the user may read. Errors: QuorateClientError. */
-  static async open(client: QuorateClient, key: Uint8Array): Promise<ClusterChanges> {
+  static async open(client: StoreClient, key: Uint8Array): Promise<ClusterChanges> {
     const { header } = await client.kv.get(key, { countOnly: true });
     const hasProgress = await client.maintenance.status().then(
       ({ version }) => keepsOrder(version),
@@ -35,11 +36,11 @@ export class ClusterChanges implements ChangeSource {
       (error: unknown) => isDenied(error) || Promise.reject(error),
     );
     // The compacted revision itself has lost its previous values.
-    const first = (await compactedRevision(client, key)) + 1n;
+    const first = (await callWithRetries(() => compactedRevision(client, key))) + 1n;
     return new ClusterChanges(client, first, header!.revision, hasProgress);
   }
 
-  /** Errors: CliFailure if a compaction removes a part of them, QuorateClientError. */
+  /** Errors: ChangeError if a compaction removes a part of them, QuorateClientError. */
   async *changes(span: KeySpan, from: bigint, to: bigint): AsyncGenerator<RevisionPart, void, undefined> {
     let position: Position = { revision: from, events: 0 };
     for (let breaks = 0; position.revision <= to;) {
@@ -51,7 +52,10 @@ export class ClusterChanges implements ChangeSource {
         return;
       } catch (error) {
         if (isDenied(error) && !this.hasProgress)
-          throw cliError("this release of etcd shows its history only to a user who may read all keys");
+          throw new ChangeError(
+            "old-etcd",
+            "this release of etcd shows its history only to a user who may read all keys",
+          );
         if (!(error instanceof WatchCanceledError) && !isTemporary(error)) throw error;
         // This call also waits for a leader, and renews an expired token.
         const compacted = await callWithRetries(() => compactedRevision(this.client, span.key));
@@ -90,7 +94,7 @@ export class ClusterChanges implements ChangeSource {
   }
 }
 
-/** Errors: CliFailure. */
+/** Errors: ChangeError. */
 function changeOf({ type, kv, prevKv }: Event): KeyChange {
   const isPut = type === Event_EventType.PUT;
   const isCreation = isPut && kv!.version === 1n;
@@ -99,12 +103,15 @@ function changeOf({ type, kv, prevKv }: Event): KeyChange {
   return { key: kv!.key, before: isCreation ? undefined : prevKv, after: isPut ? kv : undefined };
 }
 
-function compactedMeanwhile(revision: bigint): CliFailure {
-  return cliError(`revision ${revision} was compacted while it was read. Nothing was written`);
+function compactedMeanwhile(revision: bigint): ChangeError {
+  return new ChangeError(
+    "compacted",
+    `revision ${revision} was compacted while it was read. Nothing was written`,
+  );
 }
 
 /** The oldest revision that can be read. Errors: QuorateClientError. */
-async function compactedRevision(client: QuorateClient, key: Uint8Array): Promise<bigint> {
+async function compactedRevision(client: StoreClient, key: Uint8Array): Promise<bigint> {
   for (let revision = 1n; ; revision = await watchableFrom(client, key, revision)) {
     try {
       await client.kv.get(key, { revision, countOnly: true });
@@ -116,11 +123,16 @@ async function compactedRevision(client: QuorateClient, key: Uint8Array): Promis
 }
 
 /** Only a canceled watch names the revision of the compaction. Errors: QuorateClientError. */
-async function watchableFrom(client: QuorateClient, key: Uint8Array, compacted: bigint): Promise<bigint> {
-  const signal = AbortSignal.timeout(client.watches.callMs);
-  const watcher = client.watch(key, { startRevision: compacted, signal });
-  const error: unknown = await Array.fromAsync(watcher).catch((reason: unknown) => reason);
-  if (error instanceof WatchCanceledError && error.compactRevision !== undefined)
-    return error.compactRevision;
-  throw error;
+async function watchableFrom(client: StoreClient, key: Uint8Array, compacted: bigint): Promise<bigint> {
+  const endMs = performance.now() + client.watches.callMs;
+  try {
+    // Progress notifications can come first.
+    for await (const _ of client.watches.replay(key, emptyBytes, compacted))
+      if (performance.now() > endMs) break;
+  } catch (error) {
+    if (error instanceof WatchCanceledError && error.compactRevision !== undefined)
+      return error.compactRevision;
+    throw error;
+  }
+  throw unsentError(GrpcCode.DeadlineExceeded, `a watch of the compacted revision ${compacted} did not end`);
 }

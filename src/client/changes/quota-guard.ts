@@ -1,16 +1,15 @@
 /** Keeps a command that writes much from filling the store. At its quota, a cluster refuses the writes of all clients. */
-import { bytesText } from "../base/text/quantities.js";
-import { GrpcCode, isClientError, type QuorateClient } from "../client/index.js";
-import { CliFailure, ExitCode } from "./failure.js";
+import { bytesText } from "../../base/text/quantities.js";
+import { GrpcCode, isClientError } from "../errors.js";
+import { ChangeError, isChangeError } from "./change-error.js";
+import type { StoreClient } from "./store-client.js";
 
 /** This part of the quota is left for other clients. */
 const reserveShare = 0.02;
 
-class SpaceFailure extends CliFailure {}
-
 /** True if the guard or a member has refused a write because of the quota. */
 export function isStoreFull(error: unknown): boolean {
-  if (error instanceof SpaceFailure) return true;
+  if (isChangeError(error, "store-full")) return true;
   return isClientError(error, GrpcCode.ResourceExhausted, "etcdserver: mvcc: database space exceeded");
 }
 
@@ -20,9 +19,9 @@ export class QuotaGuard {
   /** A member reports a write only after it has flushed it, so its figure can be lower than this. */
   private usedBytesMin = 0;
 
-  constructor(private readonly client: QuorateClient) {}
+  constructor(private readonly client: StoreClient) {}
 
-  /** Errors: CliFailure unless the store has free space for a second copy of `bytes` that it holds. */
+  /** Errors: ChangeError unless the store has free space for a second copy of `bytes` that it holds. */
   async requireCopy(bytes: number): Promise<void> {
     this.usedBytesMin = bytes;
     await this.require(bytes);
@@ -38,14 +37,14 @@ export class QuotaGuard {
     this.creditBytes = roomBytes / 2;
     if (bytes <= roomBytes) return;
     const [needed, room] = [bytes, Math.max(0, roomBytes)].map((size) => bytesText(size));
-    throw new SpaceFailure(
-      ExitCode.Error,
+    throw new ChangeError(
+      "store-full",
       `the store lacks space: this needs ${needed}, and ${room} are left below the quota. ` +
         "Compact the history, raise --quota-backend-bytes, or work on longer prefixes and compact in between",
     );
   }
 
-  /** Call it before each write. It looks at the store again when half of the free space is used. Errors: CliFailure. */
+  /** Call it before each write. It looks at the store again when half of the free space is used. Errors: ChangeError. */
   async check(bytes: number): Promise<void> {
     if (bytes > this.creditBytes) await this.require(bytes);
   }

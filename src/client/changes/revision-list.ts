@@ -1,5 +1,4 @@
 /** Revisions as the command line has them: "7", "7-9", "7-9,12". */
-import { badArguments } from "../failure.js";
 
 type Run = readonly [from: bigint, to: bigint];
 
@@ -22,15 +21,14 @@ export class RevisionList {
     return new RevisionList(revisions.map((revision) => [revision, revision]));
   }
 
-  /** Errors: CliFailure. */
-  static parse(text: string): RevisionList {
-    const runs = text.split(",").map((part): Run => {
+  /** Undefined if the text is no such list. */
+  static parse(text: string): RevisionList | undefined {
+    const runs: Run[] = [];
+    for (const part of text.split(",")) {
       const [, from, to = from] = /^(\d+)(?:-(\d+))?$/.exec(part) ?? [];
-      if (from !== undefined && BigInt(from) <= BigInt(to!)) return [BigInt(from), BigInt(to!)];
-      throw badArguments(
-        `${JSON.stringify(text)} is no revision, such as 7, 7-9 or 7,12. For a key, see quorate history`,
-      );
-    });
+      if (from === undefined || BigInt(from) > BigInt(to!)) return undefined;
+      runs.push([BigInt(from), BigInt(to!)]);
+    }
     return new RevisionList(runs);
   }
 

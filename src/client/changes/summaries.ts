@@ -1,16 +1,17 @@
 /** One summary for each revision, the newest first. A source reads only forwards, so this goes back in growing windows. */
 import { bytesToLatin1, latin1ToBytes } from "../../base/bytes.js";
 import type { ChangeKind } from "../../base/exchange/verdict.js";
-import { printableName } from "../../base/go/format.js";
 import { strictText } from "../../base/text/readable-text.js";
 import type { KeyChange, RevisionPart } from "./change-source.js";
-import { changesOf, type History, runsBack } from "./open-history.js";
+import { changesOf, type History, runsBack } from "./history.js";
 
 const firstWindowRevisions = 64n;
 /** Each window costs a watch, for which etcd takes 100 ms. */
 const windowGrowth = 4n;
 /** Of a window with more revisions, the older ones are read again. */
 const heldMax = 10_000;
+
+export const pastVerbs = { create: "created", change: "changed", delete: "deleted" } as const;
 
 export function kindOf({ before, after }: KeyChange): ChangeKind {
   if (after === undefined) return "delete";
@@ -45,9 +46,9 @@ export class Tally {
   }
 
   /** "deleted shop/a", or "created 2 and deleted 515 keys under shop/". */
-  text(verbs: Readonly<Record<ChangeKind, string>>): string {
+  text(verbs: Readonly<Record<ChangeKind, string>>, nameOf: (key: Uint8Array) => string): string {
     const kinds = (["create", "change", "delete"] as const).filter((kind) => this.counts[kind] > 0);
-    const name = printableName(this.prefix);
+    const name = nameOf(this.prefix);
     if (this.size === 1) return `${verbs[kinds[0]!]} ${name}`;
     const parts = new Intl.ListFormat("en-GB").format(
       kinds.map((kind) => `${verbs[kind]} ${this.counts[kind]}`),
@@ -65,6 +66,13 @@ export class Summary extends Tally {
 
   constructor(readonly revision: bigint) {
     super();
+  }
+
+  /** "deleted 515 keys under shop/ (2 with a lease)" */
+  describe(nameOf: (key: Uint8Array) => string): string {
+    return (
+      this.text(pastVerbs, nameOf) + (this.deletedLeased > 0 ? ` (${this.deletedLeased} with a lease)` : "")
+    );
   }
 
   take({ changes, timeMs }: RevisionPart): void {

@@ -5,12 +5,14 @@
  */
 import { latin1ToBytes } from "../../base/bytes.js";
 import type { ChangeKind } from "../../base/exchange/verdict.js";
-import { printableName } from "../../base/go/format.js";
-import { compare, del, GrpcCode, isClientError, put, type TxnBuilder } from "../../client/index.js";
-import { CliFailure, ExitCode } from "../failure.js";
-import { QuotaGuard } from "../quota-guard.js";
+import { bytesAsText, escapeControls } from "../../base/text/printed-text.js";
+import { GrpcCode, isClientError } from "../errors.js";
+import { compare, del, put } from "../services/operation.js";
+import type { TxnBuilder } from "../services/txn.js";
 import { callWithRetries, isDenied, mapConcurrently } from "./calls.js";
-import type { Change } from "./plan.js";
+import { ChangeError } from "./change-error.js";
+import type { Change } from "./import-plan.js";
+import { QuotaGuard } from "./quota-guard.js";
 import { sumOfRequestBytes, type Target } from "./target.js";
 
 /** Members may have raised limits, so up to this size a single transaction is tried. etcd recommends no larger request. */
@@ -33,6 +35,12 @@ interface WriterOptions {
   readonly onProgress?: (done: number) => void;
 }
 
+interface WriteAllOptions {
+  readonly isDryRun?: boolean;
+  /** `knowsSpace`: false if the user may not see how full the store is. */
+  readonly onSeveral?: (checks: { readonly knowsSpace: boolean }) => void;
+}
+
 export class Writer {
   readonly written: Record<ChangeKind, number> = { create: 0, change: 0, delete: 0 };
   conflicts = 0;
@@ -53,24 +61,50 @@ export class Writer {
     return this.written.create + this.written.change + this.written.delete;
   }
 
-  /** Writes all changes in one transaction. Returns false, and writes nothing, if they do not fit. Errors: QuorateClientError. */
-  async writeAtOnce({ isDryRun }: { readonly isDryRun: boolean }): Promise<boolean> {
+  /** True if no client could see a part of what was written. */
+  private get isAtomic(): boolean {
+    return this.revisions.length <= 1 && (this.foundWritten === 0 || this.foundWritten === this.writtenCount);
+  }
+
+  /** "515 created, 0 changed, 0 deleted, atomically" */
+  get totalsText(): string {
+    const { create, change, delete: deleted } = this.written;
+    const how = this.isAtomic ? "atomically" : "in several transactions, so not atomically";
+    return `${create} created, ${change} changed, ${deleted} deleted, ${how}`;
+  }
+
+  /**
+   * Writes all changes: in one transaction if they fit, and otherwise in several, after it has called `onSeveral`. A dry run makes the same
+   * checks. Errors: ChangeError, QuorateClientError.
+   */
+  async writeAll({ isDryRun = false, onSeveral }: WriteAllOptions = {}): Promise<void> {
+    if (this.plan.size === 0) return;
+    const knowsSpace = await this.checkSpace();
+    if (await this.writeAtOnce(isDryRun)) return;
+    await this.checkLargest();
+    onSeveral?.({ knowsSpace });
+    if (!isDryRun) await this.writeInBatches();
+  }
+
+  /** Returns false, and writes nothing, if the changes do not fit into one transaction. */
+  private async writeAtOnce(isDryRun: boolean): Promise<boolean> {
     if (this.plan.size > singleChangesMax || this.plan.requestBytes > singleBytesMax) return false;
     const changes = await Array.fromAsync(this.plan.changes());
+    this.checkSignal();
     return this.fits(changes, () => (isDryRun ? this.probe(changes) : this.write(changes)));
   }
 
-  /** Finds a value that would stop several transactions halfway. Errors: CliFailure, QuorateClientError. */
-  async checkLargest(): Promise<void> {
+  /** Finds a value that would stop several transactions halfway. Errors: ChangeError, QuorateClientError. */
+  private async checkLargest(): Promise<void> {
     const largest = this.plan.largest!;
     if (!(await this.fits([largest], () => this.probe([largest])))) throw tooLarge(largest);
   }
 
   /**
    * Checks the quota. Call it first, because even a probe beyond the quota raises the alarm NOSPACE. Returns false if it cannot check. Errors:
-   * CliFailure, QuorateClientError.
+   * ChangeError, QuorateClientError.
    */
-  async checkSpace(): Promise<boolean> {
+  private async checkSpace(): Promise<boolean> {
     // Deletions are the way out of a full store.
     if (this.plan.size === this.plan.counts.delete) return true;
     const quota = new QuotaGuard(this.target.client);
@@ -84,7 +118,7 @@ export class Writer {
     return true;
   }
 
-  /** Errors: CliFailure, QuorateClientError. */
+  /** Errors: ChangeError, QuorateClientError. */
   async writeInBatches(): Promise<void> {
     for await (const _ of mapConcurrently(this.admitted(), (batch) => this.writeBatch(batch)))
       this.options.onProgress?.(this.writtenCount + this.conflicts);
@@ -92,12 +126,16 @@ export class Writer {
 
   private async *admitted(): AsyncGenerator<readonly Change[], void, undefined> {
     for await (const batch of this.target.batches(this.plan.changes())) {
-      if (this.options.signal?.aborted) throw new CliFailure(ExitCode.Interrupted, "interrupted");
+      this.checkSignal();
       const bytes = sumOfRequestBytes(batch);
       await callWithRetries(async () => this.quota?.check(bytes), this.options.signal);
       this.quota?.noteWritten(bytes);
       yield batch;
     }
+  }
+
+  private checkSignal(): void {
+    if (this.options.signal?.aborted) throw new ChangeError("interrupted", "interrupted");
   }
 
   private async writeBatch(changes: readonly Change[]): Promise<void> {
@@ -183,8 +221,8 @@ export class Writer {
   }
 }
 
-function tooLarge({ key, value, line }: Change): CliFailure {
+function tooLarge({ key, value, line }: Change): ChangeError {
   const where = line === 0 ? "" : `Line ${line}: `;
-  const text = `${where}${printableName(latin1ToBytes(key))} (${value?.length ?? 0} bytes) does not fit into one request. Raise --max-request-bytes at the members`;
-  return new CliFailure(ExitCode.InvalidInput, text);
+  const text = `${where}${escapeControls(bytesAsText(latin1ToBytes(key)))} (${value?.length ?? 0} bytes) does not fit into one request. Raise --max-request-bytes at the members`;
+  return new ChangeError("too-large", text);
 }

@@ -1,10 +1,10 @@
 /** The keys of a prefix at one revision of a cluster, for an export. */
 import { prefixSpan } from "../../base/collections/key-interval.js";
 import type { ExchangedPair } from "../../base/exchange/format.js";
-import type { QuorateClient } from "../../client/index.js";
 import type { RangeResponse } from "../../gen/etcdserver.js";
-import { cliError } from "../failure.js";
 import { boundedPages, callWithRetries, isCompacted } from "./calls.js";
+import { ChangeError } from "./change-error.js";
+import type { StoreClient } from "./store-client.js";
 
 export interface ExportedKeys {
   readonly revision: number;
@@ -18,10 +18,10 @@ export interface ExportedKeys {
  * A compaction may remove the revision meanwhile. The remaining pages are then read at the newest one. They are what they were if no key in
  * them is newer and as many keys remain as before, since an unchanged key existed then too.
  *
- * Errors: QuorateClientError; from `pages` also CliFailure, if the keys did change.
+ * Errors: QuorateClientError; from `pages` also ChangeError, if the keys did change.
  */
 export async function clusterKeys(
-  client: QuorateClient,
+  client: StoreClient,
   prefix: Uint8Array,
   wanted: bigint,
 ): Promise<ExportedKeys> {
@@ -39,7 +39,7 @@ export async function clusterKeys(
     const page = await callWithRetries(() => client.kv.get(key, range));
     if (page.count === remaining && page.kvs.every(({ modRevision }) => modRevision <= revision)) return page;
     const text = `revision ${revision} was compacted during the export, and the keys have changed since. Export again, or from a snapshot`;
-    throw cliError(text);
+    throw new ChangeError("compacted", text);
   };
   return {
     revision: Number(revision),

@@ -2,9 +2,11 @@
 import { bytesToLatin1, equalBytes, latin1ToBytes } from "../../base/bytes.js";
 import { prefixSpan } from "../../base/collections/key-interval.js";
 import type { KeyState } from "../../base/exchange/verdict.js";
-import { GrpcCode, get, isClientError, type KeyValue, type QuorateClient } from "../../client/index.js";
-import { isTooLarge, isTooManyOperations } from "../failure.js";
+import type { KeyValue } from "../../gen/kv.js";
+import { GrpcCode, isClientError, isTooLarge, isTooManyOperations } from "../errors.js";
+import { get } from "../services/operation.js";
 import { answerBytes, boundedPages, callWithRetries, fewerKeys, firstKeys, isCompacted } from "./calls.js";
+import type { StoreClient } from "./store-client.js";
 
 /** The wanted state of a key. */
 export interface WantedPair {
@@ -32,12 +34,12 @@ export class Target {
   private isStartCompacted = false;
 
   private constructor(
-    readonly client: QuorateClient,
+    readonly client: StoreClient,
     readonly startRevision: bigint,
   ) {}
 
   /** Errors: QuorateClientError. */
-  static async open(client: QuorateClient, prefix: string): Promise<Target> {
+  static async open(client: StoreClient, prefix: string): Promise<Target> {
     const { header } = await client.kv
       .get(latin1ToBytes(prefix || "\0"), { countOnly: true })
       .catch((error: unknown) => {
@@ -84,22 +86,32 @@ export class Target {
     return this.atStart((revision) => this.states(items, revision));
   }
 
-  /**
-   * Reads each key by itself, because a range might have many keys between them, or some that the user may not read. `revision`: 0 for the
-   * newest. Errors: QuorateClientError.
-   */
+  /** `revision`: 0 for the newest. Errors: QuorateClientError. */
   async states(items: readonly WantedPair[], revision: bigint): Promise<readonly KeyState[]> {
     const states: KeyState[] = [];
-    while (states.length < items.length) {
-      const part = items.slice(states.length, states.length + Math.min(this.readKeys, this.operationsMax));
-      const found = await this.read(part, revision);
-      for (const [at, kv] of found.entries()) {
-        const { value } = part[at]!;
+    for await (const found of this.pairs(items, revision))
+      for (const kv of found) {
+        const { value } = items[states.length]!;
         const isAsWanted = kv && value ? equalBytes(kv.value, value) : kv === value;
         states.push({ revision: kv?.modRevision ?? 0n, lease: kv?.lease ?? 0n, isAsWanted });
       }
-    }
     return states;
+  }
+
+  /**
+   * Yields the pair of each item in parts, or undefined for a missing key. It reads each key by itself, because a range might have many
+   * keys between them, or some that the user may not read. Errors: QuorateClientError.
+   */
+  async *pairs(
+    items: readonly WantedPair[],
+    revision: bigint,
+  ): AsyncGenerator<readonly (KeyValue | undefined)[]> {
+    for (let done = 0; done < items.length;) {
+      const part = items.slice(done, done + Math.min(this.readKeys, this.operationsMax));
+      const found = await this.read(part, revision);
+      done += found.length;
+      yield found;
+    }
   }
 
   /** The keys of a prefix, in order. Errors: QuorateClientError. */

@@ -18,9 +18,9 @@ interface PlanOptions {
   /** Keys below it that the input lacks are deleted. Undefined: none is. */
   readonly deletesBelow: string | undefined;
   readonly includesLeased: boolean;
-  readonly onVerdict: (verdict: Verdict, key: string) => void;
+  readonly onVerdict?: (verdict: Verdict, key: string) => void;
   /** Called after each batch of verdicts. The plan waits for it. */
-  readonly onBatch: () => Promise<void>;
+  readonly onBatch?: () => Promise<void>;
   readonly onProgress: (step: string, done: number, total: number) => void;
 }
 
@@ -56,14 +56,14 @@ export class Plan {
     return this.counts.create + this.counts.change + this.counts.delete;
   }
 
-  /** Errors: FormatError, CliFailure, QuorateClientError. */
+  /** Errors: FormatError, QuorateClientError, and those of the spool. */
   async make(): Promise<void> {
     const { pairs } = this.parts;
     const { deletesBelow, onBatch, onProgress } = this.options;
     let done = 0;
     for await (const { items, states } of this.compared(pairs)) {
       for (const [at, pair] of items.entries()) await this.decide(pair.key, pair, states[at]!);
-      await onBatch();
+      await onBatch?.();
       done += items.length;
       onProgress("Comparing", done, pairs.count);
     }
@@ -71,7 +71,7 @@ export class Plan {
     // The list of keys cannot decide: without the values, etcd 3.7 also leaves out the leases.
     for await (const { items, states } of this.compared(this.surplus(deletesBelow))) {
       for (const [at, { key }] of items.entries()) await this.decide(key, undefined, states[at]!);
-      await onBatch();
+      await onBatch?.();
     }
   }
 
@@ -103,7 +103,7 @@ export class Plan {
   private async decide(key: string, pair: InputPair | undefined, state: KeyState): Promise<void> {
     const kind = verdictOf(pair, state, this.options.includesLeased);
     this.counts[kind]++;
-    this.options.onVerdict(kind, key);
+    this.options.onVerdict?.(kind, key);
     if (kind !== "create" && kind !== "change" && kind !== "delete") return;
     const { startRevision } = this.parts.target;
     // After a compaction, the state may be newer than the start. The condition of such a key must fail.

@@ -1,0 +1,18 @@
+/** Why an import, an export, an undo or a read of the history cannot continue, apart from a failed call. */
+
+type ChangeErrorCode = "compacted" | "interrupted" | "no-revision" | "old-etcd" | "store-full" | "too-large";
+
+export class ChangeError extends Error {
+  override readonly name = "ChangeError";
+
+  constructor(
+    readonly code: ChangeErrorCode,
+    message: string,
+  ) {
+    super(message);
+  }
+}
+
+export function isChangeError(error: unknown, code: ChangeErrorCode): error is ChangeError {
+  return error instanceof ChangeError && error.code === code;
+}
