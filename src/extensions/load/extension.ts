@@ -58,6 +58,7 @@ function memberLoad(
       const { sizeBytes, freeBytes } = await disk().catch(() => ({ sizeBytes: 0, freeBytes: 0 }));
       // Not `resultFor`: this answer must not wait for memory.
       const stuck = await inSteps(stuckWatchers(member), () => processLoop.nextStep(call));
+      const nowMs = clock.monotonicMs();
       const withClients = seesClients(member, caller);
       const busy = withClients ? busyNames.busiest() : nobody;
       return {
@@ -73,7 +74,7 @@ function memberLoad(
         reads: wireCounts(measured.reads),
         writes: wireCounts(measured.writes),
         syncs: wireCounts(measured.syncs),
-        syncingMs: BigInt(Math.round(clock.monotonicMs() - (measured.syncs.beganMs ?? clock.monotonicMs()))),
+        syncingMs: BigInt(Math.round(Math.max(0, nowMs - (measured.syncs.beganMs ?? nowMs)))),
         busyPrefixes: [...busy.prefixes],
         busyUsers: [...busy.users],
         busyAddresses: [...busy.addresses],
