@@ -6,6 +6,7 @@ import type { CommandContext } from "../../src/cli/command.js";
 import { memberCommand } from "../../src/cli/commands/cluster/member.js";
 import { findMember } from "../../src/cli/commands/cluster/member-id.js";
 import type { QuorateClient } from "../../src/client/index.js";
+import { nameProblem } from "../../src/client/services/member-steps.js";
 import { Member } from "../../src/gen/etcdserver.js";
 import { run } from "../support/fakes/fake-host.js";
 import { ProcessCluster } from "../support/processes/process-cluster.js";
@@ -34,6 +35,30 @@ test("members are named by their names", async () => {
   expect(await ctl("member remove m9")).toMatch(
     /^Error: bad member ID arg \(no member has the name "m9"\), expecting ID in Hex: \w+ \(m\d\), /,
   );
+});
+
+test("a new member cannot have the name of another, and the refusal's command replaces that one", async () => {
+  await using client = cluster.connect();
+  const learners = async () =>
+    (await client.cluster.memberList()).members.filter(({ isLearner }) => isLearner);
+  const refusal = await ctl("member add m2 --learner --peer-urls http://127.0.0.1:1");
+  expect(refusal).toContain('A member with the name "m2" exists');
+  expect(await ctl("member replace m2 --name m3 --peer-urls http://127.0.0.1:1")).toContain('"m3" exists');
+  expect(await learners()).toEqual([]);
+  // A script that repeats its command gets etcd's words.
+  const own = `http://127.0.0.1:${cluster.plan(1).peerPort}`;
+  expect(await ctl(`member add m2 --learner --peer-urls ${own}`)).toContain("Peer URLs already exists");
+
+  expect(await ctl(/"quorate (.*)"/.exec(refusal)![1]!)).toContain('ETCD_NAME="m2-2"');
+  await client.cluster.memberRemove((await learners())[0]!.ID);
+});
+
+test("a name is free once its member is removed, also at a member that lags, and an unstarted member has none", async () => {
+  const members = ["m1", ""].map((name) => newMessage(Member, { name, peerURLs: ["http://old:1"] }));
+  const lagging = async (linearizable: boolean) => ({ members: members.slice(linearizable ? 1 : 0) });
+  expect(await nameProblem("m1", ["http://new:1"], lagging)).toBeUndefined();
+  expect(await nameProblem("", ["http://new:1"], lagging)).toBeUndefined();
+  expect(await nameProblem("m1", ["http://new:1"], async () => ({ members }))).toContain("member replace m1");
 });
 
 function sessionOf(client: QuorateClient, givenMs?: number) {

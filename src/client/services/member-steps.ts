@@ -1,5 +1,6 @@
 /** What the commands `member …` and the dashboard do alike. It runs in Node.js and in a browser. */
 import { parseAddressUrl } from "../../base/go/url.js";
+import { shell } from "../../base/text/printed-text.js";
 import { pause } from "../../base/timers.js";
 import type { SharedFlags } from "../../gen/trouble.js";
 
@@ -23,6 +24,27 @@ export function peerUrlProblem(url: string): string | undefined {
   } catch (error) {
     return (error as Error).message;
   }
+}
+
+/**
+ * Returns the reason why a new member cannot have this name, or undefined. The request to add a member has no name, so the cluster cannot
+ * check it. A member that has not started has none yet.
+ */
+export async function nameProblem(
+  name: string,
+  peerUrls: readonly string[],
+  list: (linearizable: boolean) => Promise<{ readonly members: readonly ListedMember<unknown>[] }>,
+): Promise<string | undefined> {
+  const isTaken = async (linearizable: boolean): Promise<boolean> =>
+    (await list(linearizable)).members.some(
+      // The cluster itself refuses a URL that it has, in words that scripts match.
+      (member) =>
+        member.name === name && name !== "" && !member.peerURLs.some((url) => peerUrls.includes(url)),
+    );
+  // The first list needs no quorum, but may still have a member that was just removed.
+  if (!(await isTaken(false)) || !(await isTaken(true))) return undefined;
+  const command = shell`member replace ${name} --peer-urls=${peerUrls.join()}`;
+  return `A member with the name ${JSON.stringify(name)} exists. Choose another name. To replace that member, run "quorate ${command}".`;
 }
 
 /** The environment variables with which the process of a new member starts. `members` has the new one without a name. */

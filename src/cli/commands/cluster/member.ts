@@ -3,8 +3,9 @@
 import { switchFlag, textFlag } from "../../../base/flags/flag-spec.js";
 import { assignment } from "../../../base/text/printed-text.js";
 import { pause } from "../../../base/timers.js";
-import type { MemberAddResponse, QuorateClient } from "../../../client/index.js";
+import type { CallOptions, MemberAddResponse, QuorateClient } from "../../../client/index.js";
 import {
+  nameProblem,
   peerUrlProblem,
   retryWhileLeaderIsNew,
   startSettings,
@@ -51,8 +52,13 @@ const memberAddCommand: Subcommand = {
     const autoPromote = flags.bool("auto-promote");
     const learner = flags.bool("learner");
     if (autoPromote && !learner) throw badArguments("--auto-promote needs --learner");
-    const options = { learner, autoPromote, ...session.startClock()() };
-    const response = await session.client().cluster.memberAdd(peerUrls.split(","), options);
+    const [client, clock] = [session.client(), session.startClock()];
+    await checkName(client, name, peerUrls, clock);
+    const response = await client.cluster.memberAdd(peerUrls.split(","), {
+      learner,
+      autoPromote,
+      ...clock(),
+    });
     session.printer.print({ kind: "memberAdd", response });
     if (session.printer.format === "simple") host.out(settingsText(response, name, peerUrls));
   },
@@ -75,6 +81,19 @@ function checkPeerUrls(list: string): void {
     const problem = peerUrlProblem(url);
     if (problem !== undefined) throw cliError(problem);
   }
+}
+
+/** Errors: CliFailure if a member has this name; those of the call. */
+async function checkName(
+  client: QuorateClient,
+  name: string,
+  peerUrls: string,
+  clock: () => CallOptions,
+): Promise<void> {
+  const problem = await nameProblem(name, peerUrls.split(","), (linearizable) =>
+    client.cluster.memberList({ serializable: !linearizable, ...clock() }),
+  );
+  if (problem !== undefined) throw cliError(problem);
 }
 
 function settingsText(
@@ -117,6 +136,7 @@ old member, which is removed in the same step.`,
     const session = await open();
     const [client, clock] = [session.client(), session.startClock()];
     const id = await findMember(session, text, clock());
+    if (flags.text("name") !== "") await checkName(client, flags.text("name"), peerUrls, clock);
     const response = await client.cluster.memberReplace(id, peerUrls.split(","), clock());
     session.printer.print({ kind: "memberAdd", response });
     if (session.printer.format !== "simple") return;
