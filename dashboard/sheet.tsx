@@ -136,7 +136,7 @@ function Sheet() {
             <Loaded from={{ value: undefined, error: undefined, refresh }}>{() => null}</Loaded>
           </Card>
           <Card title="Not to be had">
-            <Loaded from={{ value: undefined, error: new Error("the member does not answer"), refresh }}>
+            <Loaded from={{ value: undefined, error: new Error("The member does not answer."), refresh }}>
               {() => null}
             </Loaded>
           </Card>

@@ -15,6 +15,9 @@ test("a lease is revoked after a look at the keys that are deleted with it", asy
   const question = page.getByRole("dialog");
   await question.getByText("1 key is deleted").waitFor();
   await question.getByText("kept").waitFor();
+  // Nobody renews this lease, and the page cannot know that.
+  expect(await question.innerText()).toMatch(/expires in (9|10) min.* unless a program renews it/);
+  expect(await question.innerText()).not.toContain("still renews");
   await question.getByRole("button", { name: "Keep the lease" }).click();
   expect((await client.kv.get("kept")).kvs).toHaveLength(1);
   await page.getByRole("button", { name: "Revoke…" }).click();
@@ -39,6 +42,7 @@ test("locks, elections and reboot slots show who has them and who waits", async 
     "jobs/nightly",
     `lease ${holder}`,
     `lease ${waiter}`,
+    "Release…",
   ]);
   expect(await row("leader").textContent()).toContain("machine-1");
   expect(await row("Reboots of default").textContent()).toContain("machine-7 (1 of 2)");

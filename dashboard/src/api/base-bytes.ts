@@ -1,7 +1,8 @@
 /** Replaces `src/base/bytes.ts` in the page (build/bundle.mjs): a browser has no Buffer. It has what the page uses of it. */
-import { fromBase64, joinBytes, prefixEnd, toBase64, utf8 } from "./bytes.js";
+import { fromBase64, joinBytes, prefixEnd, sameBytes, toBase64, utf8 } from "./bytes.js";
 
 export { prefixEnd };
+export const equalBytes = sameBytes;
 export const utf8Bytes = utf8;
 export const base64Bytes = fromBase64;
 export const base64Text = toBase64;

@@ -1,37 +1,117 @@
 /** Calls of the JSON API, as the user who has logged in (session.ts). */
+import { GatewayError, isDenied } from "./gateway-error.js";
+import { type AnswerOf, decodeAnswer, encodeRequest, type Path, type RequestOf } from "./messages.js";
+import { type Post, type RequestOptions, requestLines, requestText } from "./requests.js";
+import { routes } from "./routes.js";
+import { forgetUser, session, sessionToken, setSession } from "./session.js";
+import { refreshSettings, settings } from "./settings.js";
 
-import { fetchFromMember } from "./other-members.js";
-import { session, sessionToken, setSession } from "./session.js";
-import { loadSettings } from "./settings.js";
-
-export class GatewayError extends Error {
-  constructor(
-    message: string,
-    /** gRPC's number of the error; 0 if no answer came. */
-    readonly code: number,
-  ) {
-    super(message);
-  }
-}
+export { GatewayError, isDenied };
 
 /** gRPC codes that the page treats in its own way. */
 export const Code = { InvalidArgument: 3, PermissionDenied: 7, Unavailable: 14 } as const;
 
+export interface CallOptions extends RequestOptions {
+  /** True for a transaction that only reads. */
+  readonly isRead?: boolean;
+}
+
+/** `path` is what follows /v3/. Errors: GatewayError. */
+export async function rpc<At extends Path>(
+  path: At,
+  request: RequestOf<At>,
+  options: CallOptions = {},
+): Promise<AnswerOf<At>> {
+  return decodeAnswer(path, await call(path, request, options));
+}
+
+/** Yields the answers of a stream until it ends or `signal` aborts. Errors: GatewayError. */
+export async function* rpcStream<At extends Path>(
+  path: At,
+  request: RequestOf<At>,
+  options: CallOptions,
+): AsyncGenerator<AnswerOf<At>> {
+  for await (const json of stream(path, request, options)) yield decodeAnswer(path, json);
+}
+
+export async function call<Json>(path: string, request: object, options: CallOptions = {}): Promise<Json> {
+  const send = () => requestText(`/v3/${path}`, options, postOf(path as Path, request, options));
+  return JSON.parse(await withToken(send, options));
+}
+
+export async function* stream<Json>(path: Path, request: object, options: CallOptions): AsyncGenerator<Json> {
+  const open = async () => {
+    const lines = requestLines(`/v3/${path}`, options, postOf(path, request, options));
+    return { lines, first: await lines.next() };
+  };
+  const { lines, first } = await withToken(open, options);
+  try {
+    for (let line = first; !line.done; line = await lines.next()) yield resultIn(line.value) as Json;
+  } finally {
+    await lines.return(undefined);
+  }
+}
+
+/** Returns the answer in one line of a stream. Errors: GatewayError if the line has an error. */
+export function resultIn(line: string): unknown {
+  const { result, error } = JSON.parse(line) as {
+    readonly result?: unknown;
+    readonly error?: { readonly message?: string; readonly code?: number; readonly grpc_code?: number };
+  };
+  if (result !== undefined) return result;
+  throw new GatewayError(error?.message ?? "the stream failed", error?.grpc_code ?? error?.code ?? 2);
+}
+
+function postOf(path: Path, request: object, { isRead = routes[path].isRead }: CallOptions): Post {
+  return { body: encodeRequest(request), token: sessionToken(), isWrite: !isRead };
+}
+
+/** Sends a request again if it was refused for its token, and there is a new one. */
+async function withToken<Answer>(send: () => Promise<Answer>, { endpoint }: CallOptions): Promise<Answer> {
+  const before = session();
+  try {
+    return await send();
+  } catch (error) {
+    // Another member may not accept the certificate that this one does, as during a rollout of --json-cert-auth.
+    if (endpoint !== undefined && asksForUser(error)) throw error;
+    // A request must neither end the session of the next user, nor run as that user.
+    const now = session();
+    if (now.kind === "loggedIn" && (before.kind !== "loggedIn" || before.user !== now.user)) throw error;
+    if (!(await hasNewToken(error))) throw error;
+    return send();
+  }
+}
+
+/** Calls without the token. */
+async function anonymousRpc<At extends Path>(path: At, request: RequestOf<At>): Promise<AnswerOf<At>> {
+  const post = { ...postOf(path, request, {}), token: undefined };
+  return decodeAnswer(path, JSON.parse(await requestText(`/v3/${path}`, {}, post)));
+}
+
 /** The password that got the token; undefined after a reload. */
 let password: string | undefined;
 let userOfCertificate: string | undefined;
+/** All calls that find their token ended share one login. */
+let renewal: Promise<void> | undefined;
+
+/** Returns a token, and leaves the session as it is. Errors: GatewayError. */
+export async function checkPassword(name: string, given: string): Promise<string> {
+  return (await anonymousRpc("auth/authenticate", { name, password: given })).token;
+}
 
 /** Logs in for all later calls. Errors: GatewayError. */
 export async function logIn(user: string, given: string): Promise<void> {
-  const response = await requestOnce("auth/authenticate", { name: user, password: given }, {});
-  const { token } = (await response.json()) as { readonly token: string };
+  const token = await checkPassword(user, given);
   password = given;
   setSession({ kind: "loggedIn", user, token });
 }
 
 export function logOut(): void {
+  const token = sessionToken();
   password = undefined;
-  setSession({ kind: "loggedOut", user: "", hasEnded: false });
+  forgetUser();
+  const after = token?.split(".").length === 3 ? "jwt" : "simple";
+  setSession({ kind: "loggedOut", user: "", ...(token !== undefined && { after }) });
 }
 
 /** The user that the browser's certificate stands for; undefined if there is none. */
@@ -46,20 +126,21 @@ export function logInByCertificate(user: string): void {
 
 /** Finds out if the cluster asks for a user. It needs no leader, unlike the call that etcd has for this. */
 export async function findSession(): Promise<void> {
-  const [error, { named }] = await Promise.all([
-    requestOnce("cluster/member/list", { linearizable: false }, { isAnonymous: true }).then(
+  const [error] = await Promise.all([
+    anonymousRpc("cluster/member/list", { linearizable: false }).then(
       () => undefined,
       (refusal: unknown) => refusal,
     ),
-    loadSettings(),
+    refreshSettings(),
   ]);
+  const { named } = settings();
   // Without --client-cert-auth, the name in a certificate means nothing.
   userOfCertificate = named?.isUser && !asksForUser(error) ? named.name : undefined;
   if (named === undefined && !asksForUser(error)) {
     // After an error, the pages say what is wrong, and continue when it is over.
     if (error === undefined || session().kind === "unknown") setSession({ kind: "open" });
   } else if (["unknown", "open"].includes(session().kind)) {
-    if (userOfCertificate === undefined) logOut();
+    if (userOfCertificate === undefined) setSession({ kind: "loggedOut", user: "" });
     else logInByCertificate(userOfCertificate);
   }
 }
@@ -69,112 +150,39 @@ export async function findSession(): Promise<void> {
  * the login form comes back.
  */
 export async function hasNewToken(error: unknown): Promise<boolean> {
-  const isOld =
-    error instanceof GatewayError && /invalid auth token|revision of auth store/.test(error.message);
-  if (!isOld && !asksForUser(error)) return false;
+  const failure = error instanceof GatewayError ? error.failure : undefined;
+  if (failure !== "InvalidAuthToken" && failure !== "AuthOldRevision" && failure !== "UserEmpty")
+    return false;
+  renewal ??= renewToken().finally(() => {
+    renewal = undefined;
+  });
+  await renewal;
+  return session().kind !== "loggedOut";
+}
+
+async function renewToken(): Promise<void> {
   const old = session();
+  if (old.kind === "loggedOut") return;
   const user = old.kind === "loggedIn" ? old.user : "";
-  if (isOld && password !== undefined) {
-    try {
-      await logIn(user, password);
-      return true;
-    } catch (refusal) {
-      // No answer says nothing about the user.
-      if (!(refusal instanceof GatewayError) || refusal.code === 0) throw refusal;
-    }
+  const token =
+    password === undefined
+      ? undefined
+      : await checkPassword(user, password).catch((refusal: GatewayError) => {
+          // A cluster that does not answer says nothing about the user.
+          if (refusal.isTemporary) throw refusal;
+          return undefined;
+        });
+  // The user may have logged out meanwhile.
+  if (session() !== old) return;
+  if (token !== undefined) setSession({ kind: "loggedIn", user, token });
+  else {
+    password = undefined;
+    setSession({ kind: "loggedOut", user, ...(old.kind === "loggedIn" && { after: "expiry" }) });
+    // The token also ends when somebody disables authentication.
+    await findSession();
   }
-  password = undefined;
-  setSession({ kind: "loggedOut", user, hasEnded: old.kind === "loggedIn" });
-  return false;
 }
 
 function asksForUser(error: unknown): boolean {
-  return error instanceof GatewayError && error.message.includes("user name is empty");
-}
-
-export interface CallOptions {
-  /** The URL of another member. Default: the one that served the page, which alone can answer `stream`. */
-  readonly endpoint?: string | undefined;
-  readonly signal?: AbortSignal | undefined;
-}
-
-/** `path` is what follows /v3/. Numbers of 64 bits are strings. Errors: GatewayError. */
-export async function call<Answer>(path: string, body: object, options: CallOptions = {}): Promise<Answer> {
-  return (await request(path, body, options)).json() as Promise<Answer>;
-}
-
-/** Yields the answers of a stream until it ends or `signal` aborts. Errors: GatewayError. */
-export async function* stream<Answer>(
-  path: string,
-  body: object,
-  options: CallOptions,
-): AsyncGenerator<Answer> {
-  const response = await request(path, body, options);
-  const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();
-  let rest = "";
-  try {
-    for (;;) {
-      const { value, done } = await reader.read();
-      if (done) return;
-      const lines = (rest + value).split("\n");
-      rest = lines.pop()!;
-      for (const line of lines) {
-        if (line === "") continue;
-        const { result, error } = JSON.parse(line) as {
-          result?: Answer;
-          error?: { message?: string; code?: number; grpc_code?: number };
-        };
-        if (error !== undefined)
-          throw new GatewayError(error.message ?? "the stream failed", error.grpc_code ?? error.code ?? 2);
-        if (result !== undefined) yield result;
-      }
-    }
-  } finally {
-    // A browser has only six connections to a member.
-    reader.cancel().catch(() => {});
-  }
-}
-
-async function request(path: string, body: object, options: CallOptions): Promise<Response> {
-  try {
-    return await requestOnce(path, body, options);
-  } catch (error) {
-    // Another member may not accept the certificate that this one does, as during a rollout of --json-cert-auth.
-    if (options.endpoint !== undefined && asksForUser(error)) throw error;
-    if (!(await hasNewToken(error))) throw error;
-    return requestOnce(path, body, options);
-  }
-}
-
-async function requestOnce(
-  path: string,
-  body: object,
-  { endpoint = "", signal, isAnonymous = false }: CallOptions & { readonly isAnonymous?: boolean },
-): Promise<Response> {
-  const token = isAnonymous ? undefined : sessionToken();
-  let response: Response;
-  try {
-    const url = `${endpoint}/v3/${path}`;
-    const init: RequestInit = {
-      method: "POST",
-      body: JSON.stringify(body),
-      headers: token === undefined ? {} : { Authorization: token },
-    };
-    response = await (endpoint === ""
-      ? fetch(url, { ...init, signal: signal ?? null })
-      : fetchFromMember(url, init, signal));
-  } catch (error) {
-    if (signal?.aborted === true) throw error;
-    throw new GatewayError("the member does not answer", 0);
-  }
-  if (response.ok) return response;
-  const text = await response.text();
-  let failure: { readonly message?: string; readonly error?: string; readonly code?: number } = {};
-  try {
-    failure = JSON.parse(text);
-  } catch {}
-  throw new GatewayError(
-    failure.message ?? failure.error ?? (text.trim() || response.statusText),
-    failure.code ?? 2,
-  );
+  return error instanceof GatewayError && error.failure === "UserEmpty";
 }

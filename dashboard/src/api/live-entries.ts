@@ -1,6 +1,7 @@
 import { useEffect, useState } from "preact/hooks";
 import { pause } from "../../../src/base/timers.js";
 import type { StoredPair } from "../../../src/client/live/key-store.js";
+import { GatewayError, noAnswer } from "./gateway-error.js";
 import { liveCopies } from "./live-source.js";
 
 /** Pause before the keys are asked for again after an error. */
@@ -41,7 +42,7 @@ async function follow(
 ): Promise<void> {
   while (!signal.aborted) {
     try {
-      const onConnectionChange = (error: Error | undefined): void => show({ error });
+      const onConnectionChange = (error: Error | undefined): void => show({ error: error && inWords(error) });
       const copy = await liveCopies.open(prefix, (pair) => pair, { bytesMax, signal, onConnectionChange });
       show({ value: [...copy], error: undefined });
       let shown = copy.revision;
@@ -53,8 +54,12 @@ async function follow(
         show({ value: [...copy] });
       }
     } catch (error) {
-      if (!signal.aborted) show({ error: error as Error });
+      if (!signal.aborted) show({ error: inWords(error as Error) });
     }
     await pause(retryMs, signal);
   }
+}
+
+function inWords({ message, code = noAnswer }: Error & { readonly code?: number }): GatewayError {
+  return new GatewayError(message, code);
 }

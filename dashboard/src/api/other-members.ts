@@ -1,7 +1,7 @@
 /**
  * Requests to the other members. The Content-Security-Policy of the page names the members that existed when the page was
- * loaded. A worker has the policy that came with its own file. So after a change of the members, a new worker reaches them
- * all, and the page keeps its state.
+ * loaded. A worker has the policy that came with its own file. So a new worker reaches the members that were added since, and the
+ * page keeps its state.
  */
 import type { WorkerRequest, WorkerResponse } from "./other-members-worker.js";
 import { credentialsFor } from "./settings.js";
@@ -15,39 +15,32 @@ class Messenger {
   private readonly worker = new Worker("worker.js", { type: "module" });
   private readonly waiting = new Map<number, PendingRequest>();
   private count = 0;
-  private isReplaced = false;
 
   constructor() {
     this.worker.addEventListener("message", ({ data }: MessageEvent<WorkerResponse>) => this.take(data));
     // The file of the worker did not come.
     this.worker.addEventListener("error", () => {
-      if (messenger === this) messenger = undefined;
+      for (const [endpoint, messenger] of messengers) if (messenger === this) messengers.delete(endpoint);
       for (const id of [...this.waiting.keys()]) this.take({ id });
     });
   }
 
-  async fetch(url: string, init: RequestInit, signal: AbortSignal | undefined): Promise<Response> {
-    signal?.throwIfAborted();
+  async fetch(url: string, init: RequestInit, signal: AbortSignal): Promise<Response> {
+    signal.throwIfAborted();
     const id = this.count++;
     const abort = (): void => {
       this.send({ id });
       this.take({ id });
     };
-    signal?.addEventListener("abort", abort);
+    signal.addEventListener("abort", abort);
     try {
       return await new Promise((resolve, reject) => {
         this.waiting.set(id, { resolve, reject });
         this.send({ id, url, init });
       });
     } finally {
-      signal?.removeEventListener("abort", abort);
+      signal.removeEventListener("abort", abort);
     }
-  }
-
-  /** Ends the worker after its last answer. */
-  replace(): void {
-    this.isReplaced = true;
-    if (this.waiting.size === 0) this.worker.terminate();
   }
 
   private send(order: WorkerRequest): void {
@@ -59,31 +52,33 @@ class Messenger {
     this.waiting.delete(id);
     if (status === undefined) waiting?.reject(new Error("no answer"));
     else waiting?.resolve(new Response(text, { status }));
-    if (this.isReplaced && this.waiting.size === 0) this.worker.terminate();
   }
 }
 
-let messenger: Messenger | undefined;
-let known = "";
+/** The worker of each client URL. */
+const messengers = new Map<string, Messenger>();
 
-/** Call it with the client URLs of all members before they are asked. */
-export function meetMembers(urls: readonly string[]): void {
-  const members = urls.toSorted().join(" ");
-  if (members === known) return;
-  known = members;
-  messenger?.replace();
-  messenger = undefined;
+/** Starts one worker for those of these client URLs that have none. */
+export function meetMembers(endpoints: readonly string[]): void {
+  const unknown = endpoints.filter((endpoint) => !messengers.has(endpoint));
+  if (unknown.length === 0) return;
+  const messenger = new Messenger();
+  for (const endpoint of unknown) messengers.set(endpoint, messenger);
 }
 
-const answerMsMax = 2_000;
+/** The deadline of a short question to each member, so that a frozen one does not hold up the page. */
+export const answerMsMax = 2_000;
 
-/** Adds a timeout to the signal of a request to another member, so that a frozen member does not hold up the page. */
-export function withAnswerTimeout(signal: AbortSignal, timeoutMs = answerMsMax): AbortSignal {
-  return AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
-}
-
-/** Calls `fetch` with a URL of any member. Pass the signal as `signal`, not in `init`. It resolves when the whole answer is there. */
-export function fetchFromMember(url: string, init: RequestInit, signal?: AbortSignal): Promise<Response> {
-  messenger ??= new Messenger();
-  return messenger.fetch(url, { ...init, credentials: credentialsFor(url) }, signal);
+/** Calls `fetch` at any member; an empty `endpoint` is the serving one. The answer of another one comes only when it is whole. */
+export function fetchFromMember(
+  endpoint: string,
+  path: string,
+  init: RequestInit,
+  signal: AbortSignal,
+): Promise<Response> {
+  if (endpoint === "") return fetch(path, { ...init, signal });
+  meetMembers([endpoint]);
+  return messengers
+    .get(endpoint)!
+    .fetch(endpoint + path, { ...init, credentials: credentialsFor(endpoint) }, signal);
 }

@@ -10,42 +10,69 @@
  *
  * The password stays in memory. It gets a new token when the old one has ended, until the next reload.
  */
+import { Observed, useObserved } from "./observed.js";
 
 export type Session =
   /** No call has been answered yet. */
   | { readonly kind: "unknown" }
   /** The cluster has no users. */
   | { readonly kind: "open" }
-  /** `hasEnded`: somebody was logged in until now. */
-  | { readonly kind: "loggedOut"; readonly user: string; readonly hasEnded: boolean }
+  /** `after`: the end of a token, or a logout that dropped a token of this kind. */
+  | { readonly kind: "loggedOut"; readonly user: string; readonly after?: "expiry" | "simple" | "jwt" }
   /** If there is no token, the browser's certificate identifies the user. */
   | { readonly kind: "loggedIn"; readonly user: string; readonly token: string | undefined };
 
 const storageKey = "quorate session";
 
-let current: Session = stored();
-const listeners = new Set<(session: Session) => void>();
+const current = new Observed(stored());
+
+/** Something in the page that belongs to its user, and that outlives the components. */
+interface UserData {
+  forget(): void;
+  /** Returns true if `forget` would discard somebody's work. */
+  isUnsaved?(): boolean;
+}
+
+const userData: UserData[] = [];
+/** The user whose data the page has. They stay when a token ends, for the next login of the same user. */
+let owner = current.value.kind === "loggedIn" ? current.value.user : undefined;
 
 export function session(): Session {
-  return current;
+  return current.value;
+}
+
+export function useSession(): Session {
+  return useObserved(current);
 }
 
 export function sessionToken(): string | undefined {
-  return current.kind === "loggedIn" ? current.token : undefined;
-}
-
-/** Calls `listener` after each change. Returns a function that ends this. */
-export function onSession(listener: (session: Session) => void): () => void {
-  listeners.add(listener);
-  return () => listeners.delete(listener);
+  return current.value.kind === "loggedIn" ? current.value.token : undefined;
 }
 
 export function setSession(next: Session): void {
-  if (JSON.stringify(next) === JSON.stringify(current)) return;
-  current = next;
-  if (sessionToken() !== undefined) sessionStorage.setItem(storageKey, JSON.stringify(next));
+  if (next.kind === "loggedIn") {
+    if (owner !== undefined && owner !== next.user) forgetUser();
+    owner = next.user;
+  }
+  if (next.kind === "loggedIn" && next.token !== undefined)
+    sessionStorage.setItem(storageKey, JSON.stringify(next));
   else sessionStorage.removeItem(storageKey);
-  for (const listener of listeners) listener(next);
+  current.set(next);
+}
+
+/** Registers data that the next user of this tab must not see. */
+export function holdUserData(data: UserData): void {
+  userData.push(data);
+}
+
+export function hasUnsavedData(): boolean {
+  return userData.some((data) => data.isUnsaved?.());
+}
+
+export function forgetUser(): void {
+  owner = undefined;
+  sessionStorage.clear();
+  for (const data of userData) data.forget();
 }
 
 function stored(): Session {

@@ -1,26 +1,38 @@
-/** What the member says about this page and its connection (src/extensions/dashboard/pages.ts). */
+/** What the serving member says about this page and its connection (src/extensions/dashboard/pages.ts). */
 
 interface Settings {
   readonly readOnly: boolean;
+  /** The id of the serving member, in decimal digits. */
+  readonly memberId: string;
+  /** The client URLs of the other voting members. */
+  readonly otherUrls: readonly string[];
   /** The browser has shown a client certificate. */
   readonly hasCertificate: boolean;
   /** The name in it, while authentication is on. */
   readonly named?: { readonly name: string; readonly isUser: boolean };
 }
 
+const answerMsMax = 2_500;
+
 let last: Settings | undefined;
 
-/** Returns the last settings if the member does not answer. The first call rejects then. */
-export async function loadSettings(): Promise<Settings> {
+/** Returns the last answer. The page starts only when it has one. */
+export function settings(): Settings {
+  return last!;
+}
+
+/** Asks the serving member again. Returns false if it does not answer. */
+export async function refreshSettings(): Promise<boolean> {
   try {
-    last = (await (await fetch("settings")).json()) as Settings;
-  } catch (error) {
-    if (last === undefined) throw error;
+    const response = await fetch("settings", { signal: AbortSignal.timeout(answerMsMax) });
+    if (response.ok) last = (await response.json()) as Settings;
+    return response.ok;
+  } catch {
+    return false;
   }
-  return last;
 }
 
 /** The `credentials` option of a request to another origin. The Fetch standard sends a client certificate there only together with cookies. */
 export function credentialsFor(url: string): "include" | "omit" {
-  return last?.hasCertificate && url.startsWith("https:") ? "include" : "omit";
+  return settings().hasCertificate && url.startsWith("https:") ? "include" : "omit";
 }

@@ -1,6 +1,8 @@
-/** Requests on keys, with bytes in place of base64 and numbers that fit. */
-import { fromBase64, prefixEnd, toBase64 } from "./bytes.js";
-import { type CallOptions, call } from "./gateway.js";
+/** Requests on keys. */
+import { Compare_CompareTarget } from "../../../src/gen/etcdserver.js";
+import type { KeyValue } from "../../../src/gen/kv.js";
+import { fromBase64, prefixEnd } from "./bytes.js";
+import { type CallOptions, rpc } from "./gateway.js";
 
 export interface Pair {
   readonly key: Uint8Array;
@@ -40,6 +42,17 @@ export function pairOf(json: JsonPair): Pair {
   };
 }
 
+export function toPair({ key, value, createRevision, modRevision, version, lease }: KeyValue): Pair {
+  return {
+    key,
+    value,
+    createRevision: String(createRevision),
+    modRevision: String(modRevision),
+    version: String(version),
+    lease: String(lease),
+  };
+}
+
 interface RangeOptions extends CallOptions {
   readonly end?: Uint8Array;
   readonly limit?: number;
@@ -50,30 +63,21 @@ interface RangeOptions extends CallOptions {
 
 /** Errors: GatewayError. */
 export async function range(key: Uint8Array, options: RangeOptions = {}): Promise<Range> {
-  const answer = await call<{
-    header: { revision: string };
-    kvs?: readonly JsonPair[];
-    more?: boolean;
-    count?: string;
-  }>(
+  const { end: rangeEnd, limit = 0, revision = "0", keysOnly, countOnly } = options;
+  const { header, kvs, more, count } = await rpc(
     "kv/range",
     {
       // An empty key stands for the first one.
-      key: toBase64(key.length === 0 ? Uint8Array.of(0) : key),
-      range_end: options.end && toBase64(options.end),
-      limit: options.limit,
-      revision: options.revision,
-      keys_only: options.keysOnly,
-      count_only: options.countOnly,
+      key: key.length === 0 ? Uint8Array.of(0) : key,
+      rangeEnd,
+      limit: BigInt(limit),
+      revision: BigInt(revision),
+      keysOnly,
+      countOnly,
     },
     options,
   );
-  return {
-    pairs: (answer.kvs ?? []).map(pairOf),
-    more: answer.more ?? false,
-    count: Number(answer.count ?? 0),
-    revision: answer.header.revision,
-  };
+  return { pairs: kvs.map(toPair), more, count: Number(count), revision: String(header!.revision) };
 }
 
 /** A key as it is now, or at `revision`; undefined if there is none. */
@@ -81,43 +85,55 @@ export async function get(key: Uint8Array, revision?: string): Promise<Pair | un
   return (await range(key, revision === undefined ? {} : { revision })).pairs[0];
 }
 
+interface Write {
+  readonly key: Uint8Array;
+  /** Undefined deletes the key. */
+  readonly value?: Uint8Array | undefined;
+  readonly lease?: bigint;
+  readonly ignoreLease?: boolean;
+}
+
+/** Makes all writes if each key of `unchanged` still has its revision ("0": there is no such key). Returns false otherwise. */
+export async function writeIfSame(
+  unchanged: readonly Pick<Pair, "key" | "modRevision">[],
+  writes: readonly Write[],
+): Promise<boolean> {
+  const { succeeded } = await rpc("kv/txn", {
+    compare: unchanged.map(({ key, modRevision }) => ({
+      key,
+      target: Compare_CompareTarget.MOD,
+      targetUnion: { $case: "modRevision", value: BigInt(modRevision) },
+    })),
+    success: writes.map((write) => ({
+      request:
+        write.value === undefined
+          ? { $case: "requestDeleteRange", value: { key: write.key } }
+          : { $case: "requestPut", value: write },
+    })),
+  });
+  return succeeded;
+}
+
 /**
  * Writes a value if the key still has the revision that was shown ("0": if there is no such key). Returns false if somebody
  * else was faster. The key keeps its lease.
  */
-export async function putIfSame(key: Uint8Array, value: Uint8Array, modRevision: string): Promise<boolean> {
-  const { succeeded = false } = await call<{ succeeded?: boolean }>("kv/txn", {
-    compare: [{ key: toBase64(key), target: "MOD", result: "EQUAL", mod_revision: modRevision }],
-    success: [
-      { requestPut: { key: toBase64(key), value: toBase64(value), ignore_lease: modRevision !== "0" } },
-    ],
-  });
-  return succeeded;
+export function putIfSame(key: Uint8Array, value: Uint8Array, modRevision: string): Promise<boolean> {
+  return writeIfSame([{ key, modRevision }], [{ key, value, ignoreLease: modRevision !== "0" }]);
 }
 
 /** Deletes a key, or all keys with a prefix. Returns their number. */
 export async function remove(key: Uint8Array, { prefix }: { readonly prefix: boolean }): Promise<number> {
-  const range_end = prefix ? toBase64(prefixEnd(key)) : undefined;
-  const { deleted = "0" } = await call<{ deleted?: string }>("kv/deleterange", {
-    key: toBase64(key),
-    range_end,
-  });
+  const { deleted } = await rpc("kv/deleterange", { key, rangeEnd: prefix ? prefixEnd(key) : undefined });
   return Number(deleted);
 }
 
 /** Copies a pair to a key that does not exist yet, and removes the old one for a move. Returns false if either has changed. */
-export async function copyPair(
+export function copyPair(
   pair: Pair,
   target: Uint8Array,
   { move }: { readonly move: boolean },
 ): Promise<boolean> {
-  const put = { key: toBase64(target), value: toBase64(pair.value), lease: pair.lease };
-  const { succeeded = false } = await call<{ succeeded?: boolean }>("kv/txn", {
-    compare: [
-      { key: toBase64(pair.key), target: "MOD", result: "EQUAL", mod_revision: pair.modRevision },
-      { key: toBase64(target), target: "CREATE", result: "EQUAL", create_revision: "0" },
-    ],
-    success: [{ requestPut: put }, ...(move ? [{ requestDeleteRange: { key: toBase64(pair.key) } }] : [])],
-  });
-  return succeeded;
+  const put = { key: target, value: pair.value, lease: BigInt(pair.lease) };
+  return writeIfSame([pair, { key: target, modRevision: "0" }], move ? [put, { key: pair.key }] : [put]);
 }

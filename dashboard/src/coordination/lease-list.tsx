@@ -1,81 +1,124 @@
 import { useEffect, useState } from "preact/hooks";
 import { durationText } from "../../../src/base/text/quantities.js";
 import { shownKey } from "../api/bytes.js";
-import { call } from "../api/gateway.js";
+import { rpc } from "../api/gateway.js";
 import { usePolled } from "../api/polled.js";
+import { useRights } from "../api/rights.js";
+import { useKeyInAddress } from "../keys/key-address.js";
 import { AskFirst } from "../parts/dialog.js";
+import { NotAllowed } from "../parts/not-allowed.js";
 import { Card, Page } from "../parts/page.js";
 import { Empty, Loaded } from "../parts/states.js";
 import { type Column, Table } from "../parts/table.js";
 import type { PanelProps } from "../shell/panel-props";
-import { type LeaseView, leaseText, loadLeases } from "./leases.js";
+import { type LeaseView, leaseIdOf, leaseText, loadEachLease, loadLeases } from "./leases.js";
 
 const intervalMs = 3_000;
 const pageLeases = 100;
 const shownKeys = 5;
 const namedKeys = 20;
 
+/** Lists all leases, or the one that the address names. */
 export function LeaseList({ readOnly }: PanelProps) {
-  const [count, setCount] = useState(pageLeases);
-  const leases = usePolled(
-    async (signal) => ({ ...(await loadLeases(count, signal)), atMs: performance.now() }),
-    intervalMs,
-    [count],
-  );
-  const nowMs = useSeconds();
+  const named = useKeyInAddress("leases");
+  const id = named && leaseIdOf(shownKey(named));
   return (
-    <Page title="Leases" about="Keys with a lease disappear when their program no longer renews it.">
-      <Loaded from={leases}>
-        {(value) => {
-          const passedSeconds = Math.max(0, nowMs - value.atMs) / 1_000;
-          const columns: readonly Column<LeaseView>[] = [
-            { title: "Lease", cell: ({ id }) => <code>{leaseText(id)}</code> },
-            {
-              title: "Time left",
-              isNumber: true,
-              sortBy: ({ leftSeconds }) => leftSeconds,
-              cell: ({ leftSeconds, grantedSeconds }) =>
-                `${durationText((leftSeconds - passedSeconds) * 1_000)} of ${durationText(grantedSeconds * 1_000)}`,
-            },
-            {
-              title: "Keys",
-              isNumber: true,
-              sortBy: ({ keys }) => keys.length,
-              cell: ({ keys }) => keys.length,
-            },
-            { title: "Names", cell: ({ keys }) => namesOf(keys, shownKeys) },
-            ...(readOnly
-              ? []
-              : [
-                  {
-                    title: "",
-                    cell: (lease: LeaseView) => <Revoke {...{ lease }} onDone={leases.refresh} />,
-                  },
-                ]),
-          ];
-          if (value.count === 0)
-            return <Empty title="There are no leases">Locks and services found by name have them.</Empty>;
-          return (
-            <Card title={value.count === 1 ? "1 lease" : `${value.count.toLocaleString("en")} leases`}>
-              <Table label="Leases" columns={columns} rows={value.leases} keyOf={({ id }) => id} />
-              {value.count > count && (
-                <button type="button" class="plain" onClick={() => setCount(count + pageLeases)}>
-                  More of {value.count}…
-                </button>
-              )}
-            </Card>
-          );
-        }}
-      </Loaded>
+    <Page
+      title="Leases"
+      about="Keys with a lease disappear when their program no longer renews it."
+      actions={id !== undefined && <a href="#leases">All leases</a>}
+    >
+      {id === undefined ? <AllLeases readOnly={readOnly} /> : <OneLease key={id} {...{ id, readOnly }} />}
     </Page>
   );
 }
 
-/** Renders again each second. */
+function AllLeases({ readOnly }: PanelProps) {
+  const [shownMax, setShownMax] = useState(pageLeases);
+  const found = usePolled((signal) => loadLeases(shownMax, signal), intervalMs, [shownMax]);
+  return (
+    <Loaded from={found} denied="Only users who may read the keys of all leases may list the leases.">
+      {({ leases, count }) =>
+        count === 0 ? (
+          <Empty title="There are no leases">Locks and services found by name have them.</Empty>
+        ) : (
+          <Card title={count === 1 ? "1 lease" : `${count.toLocaleString("en")} leases`}>
+            <LeaseTable {...{ leases, readOnly }} atMs={found.atMs!} onRevoked={found.refresh} />
+            {count > leases.length && (
+              <button type="button" class="plain" onClick={() => setShownMax(shownMax + pageLeases)}>
+                More of {count}…
+              </button>
+            )}
+          </Card>
+        )
+      }
+    </Loaded>
+  );
+}
+
+function OneLease({ id, readOnly }: PanelProps & { readonly id: string }) {
+  const found = usePolled((signal) => loadEachLease([id], signal), intervalMs);
+  return (
+    <Loaded from={found} denied="Only users who may read all keys of this lease may see it.">
+      {(leases) =>
+        leases.length === 0 ? (
+          <Empty title={`There is no lease ${leaseText(id)}`}>
+            It may have expired, or have been revoked.
+          </Empty>
+        ) : (
+          <Card title={`Lease ${leaseText(id)}`}>
+            <LeaseTable {...{ leases, readOnly }} atMs={found.atMs!} onRevoked={found.refresh} />
+          </Card>
+        )
+      }
+    </Loaded>
+  );
+}
+
+interface LeaseTableProps extends PanelProps {
+  readonly leases: readonly LeaseView[];
+  /** The time at which the leases were loaded. */
+  readonly atMs: number;
+  readonly onRevoked: () => void;
+}
+
+function LeaseTable({ leases, atMs, readOnly, onRevoked }: LeaseTableProps) {
+  const { mayWrite } = useRights();
+  const passedMs = Math.max(0, useSeconds() - atMs);
+  const leftText = ({ leftSeconds }: LeaseView): string => {
+    const leftMs = leftSeconds * 1_000 - passedMs;
+    return leftMs < 1_000 ? "under 1 s" : durationText(leftMs);
+  };
+  const mayRevoke = ({ keys }: LeaseView): boolean => keys.every((key) => mayWrite(key));
+  const revoke = (lease: LeaseView) =>
+    mayRevoke(lease) && <Revoke {...{ lease, onRevoked }} left={leftText(lease)} />;
+  const columns: readonly Column<LeaseView>[] = [
+    { title: "Lease", cell: ({ id }) => <code>{leaseText(id)}</code> },
+    {
+      title: "Time left",
+      isNumber: true,
+      sortBy: ({ leftSeconds }) => leftSeconds,
+      cell: (lease) => `${leftText(lease)} of ${durationText(lease.grantedSeconds * 1_000)}`,
+    },
+    { title: "Keys", isNumber: true, sortBy: ({ keys }) => keys.length, cell: ({ keys }) => keys.length },
+    { title: "Names", cell: ({ keys }) => namesOf(keys, shownKeys) },
+    ...(readOnly ? [] : [{ title: "", cell: revoke }]),
+  ];
+  return (
+    <>
+      <Table label="Leases" columns={columns} rows={leases} keyOf={({ id }) => id} />
+      {!readOnly && !leases.every(mayRevoke) && (
+        <NotAllowed>Only users who may write all keys of a lease may revoke it.</NotAllowed>
+      )}
+    </>
+  );
+}
+
+/** Returns the time, and renders again each second. */
 function useSeconds(): number {
-  const [nowMs, setNowMs] = useState(performance.now());
+  const [nowMs, setNowMs] = useState(Date.now());
   useEffect(() => {
-    const timer = setInterval(() => setNowMs(performance.now()), 1_000);
+    const timer = setInterval(() => setNowMs(Date.now()), 1_000);
     return () => clearInterval(timer);
   }, []);
   return nowMs;
@@ -86,8 +129,14 @@ function namesOf(keys: readonly Uint8Array[], max: number): string {
   return keys.slice(0, max).map(shownKey).join(", ") + more;
 }
 
-function Revoke({ lease, onDone }: { readonly lease: LeaseView; readonly onDone: () => void }) {
-  const { id, keys, leftSeconds, grantedSeconds } = lease;
+interface RevokeProps {
+  readonly lease: LeaseView;
+  /** The time that the lease has left. */
+  readonly left: string;
+  readonly onRevoked: () => void;
+}
+
+function Revoke({ lease: { id, keys }, left, onRevoked }: RevokeProps) {
   const keyCount = `${keys.length.toLocaleString("en")} ${keys.length === 1 ? "key" : "keys"}`;
   return (
     <AskFirst
@@ -95,10 +144,7 @@ function Revoke({ lease, onDone }: { readonly lease: LeaseView; readonly onDone:
       title={`Revoke lease ${leaseText(id)}?`}
       safe="Keep the lease"
       action={keys.length === 0 ? "Revoke" : `Revoke and delete ${keyCount}`}
-      run={async () => {
-        await call("lease/revoke", { ID: id });
-        onDone();
-      }}
+      run={() => rpc("lease/revoke", { ID: BigInt(id) }).then(onRevoked)}
     >
       {keys.length === 0 ? (
         <p>It has no keys.</p>
@@ -111,16 +157,7 @@ function Revoke({ lease, onDone }: { readonly lease: LeaseView; readonly onDone:
           are no longer found.
         </p>
       )}
-      <p>
-        {isRenewed(lease)
-          ? `A program still renews it, the last time ${durationText((grantedSeconds - leftSeconds) * 1_000)} ago. It believes that it holds these keys.`
-          : `Nobody has renewed it for ${durationText((grantedSeconds - leftSeconds) * 1_000)}. Otherwise it expires in ${durationText(leftSeconds * 1_000)}.`}
-      </p>
+      <p>It expires in {left} unless a program renews it. This page cannot tell whether one does.</p>
     </AskFirst>
   );
-}
-
-/** Clients renew a lease each time that a third of its time has passed. */
-function isRenewed({ grantedSeconds, leftSeconds }: LeaseView): boolean {
-  return leftSeconds > grantedSeconds / 2;
 }

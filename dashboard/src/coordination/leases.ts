@@ -1,18 +1,17 @@
 /** Leases with what is left of them and their keys. */
 
-import { fromBase64 } from "../api/bytes.js";
-import { call } from "../api/gateway.js";
+import { rpc } from "../api/gateway.js";
 import { inBatches } from "../api/in-batches.js";
 
 export interface LeaseView {
-  /** Decimal, as the API has it. */
+  /** Decimal, as a pair has it. */
   readonly id: string;
   readonly grantedSeconds: number;
   readonly leftSeconds: number;
   readonly keys: readonly Uint8Array[];
 }
 
-interface Leases {
+export interface Leases {
   /** The leases, sorted by their remaining time. */
   readonly leases: readonly LeaseView[];
   /** The number of all leases, of which some may not be in `leases`. */
@@ -21,43 +20,34 @@ interface Leases {
 
 /** Loads at most `count` leases. Errors: GatewayError. */
 export async function loadLeases(count: number, signal: AbortSignal): Promise<Leases> {
-  const { leases: all = [] } = await call<{ leases?: readonly { ID: string }[] }>(
-    "lease/leases",
-    {},
-    { signal },
-  );
-  const ids = all.slice(0, count).map(({ ID }) => ID);
-  return { leases: await loadEachLease(ids, signal), count: all.length };
+  const { leases: all } = await rpc("lease/leases", {}, { signal });
+  const ids = all.slice(0, count).map(({ ID }) => String(ID));
+  const leases = await loadEachLease(ids, signal);
+  return { leases, count: all.length - (ids.length - leases.length) };
 }
 
-/** One call for each. Errors: GatewayError. */
+/** Makes one call for each id, and leaves out the leases that have ended. Errors: GatewayError. */
 export async function loadEachLease(
   ids: readonly string[],
   signal: AbortSignal,
 ): Promise<readonly LeaseView[]> {
-  const answers = await inBatches(ids, async (ID) => ({
-    ID,
-    ...(await call<{ TTL: string; grantedTTL?: string; keys?: readonly string[] }>(
+  const views = await inBatches(ids, async (id) => {
+    const { TTL, grantedTTL, keys } = await rpc(
       "lease/timetolive",
-      { ID, keys: true },
+      { ID: BigInt(id), keys: true },
       { signal },
-    )),
-  }));
-  return (
-    answers
-      // A lease that has ended meanwhile has -1.
-      .filter(({ TTL }) => !TTL.startsWith("-"))
-      .map(({ ID, TTL, grantedTTL = "0", keys = [] }) => ({
-        id: ID,
-        grantedSeconds: Number(grantedTTL),
-        leftSeconds: Number(TTL),
-        keys: keys.map(fromBase64),
-      }))
-      .sort((a, b) => a.leftSeconds - b.leftSeconds)
-  );
+    );
+    return { id, grantedSeconds: Number(grantedTTL), leftSeconds: Number(TTL), keys };
+  });
+  return views.filter(({ leftSeconds }) => leftSeconds >= 0).sort((a, b) => a.leftSeconds - b.leftSeconds);
 }
 
 /** Formats a lease id in hexadecimal, as commands print it. */
 export function leaseText(id: string): string {
-  return BigInt(id).toString(16).padStart(16, "0");
+  return BigInt.asUintN(64, BigInt(id)).toString(16).padStart(16, "0");
+}
+
+/** Reverses `leaseText`. Returns undefined for any other text. */
+export function leaseIdOf(text: string): string | undefined {
+  return /^[\da-f]{1,16}$/i.test(text) ? String(BigInt.asIntN(64, BigInt(`0x${text}`))) : undefined;
 }

@@ -3,17 +3,26 @@
  * the locks and elections of all clients of etcd.
  */
 
+import {
+  airlockFolder,
+  airlockPrefix,
+  groupOfKey,
+  locksmithPrefix,
+  parseAirlock,
+  parseLocksmith,
+  RebootDataError,
+} from "../../../src/extensions/reboots/rules/semaphore.js";
 import { prefixEnd, readableText, shownKey, utf8 } from "../api/bytes.js";
-import { GatewayError } from "../api/gateway.js";
 import { inBatches } from "../api/in-batches.js";
-import { type Pair, range } from "../api/store.js";
+import type { Rights } from "../api/rights.js";
+import { get, type Pair, range, writeIfSame } from "../api/store.js";
 import { loadLeases } from "./leases.js";
 
 export interface Candidate {
-  /** Hex. */
-  readonly lease: string;
-  /** What a candidate of an election proclaims; empty for a lock. */
+  /** What a candidate of an election proclaims, or the id of a machine; empty for a lock. */
   readonly value: string;
+  /** Its key in the queue. A machine has none. */
+  readonly pair?: Pair;
 }
 
 export interface Queue {
@@ -22,6 +31,8 @@ export interface Queue {
   readonly waiting: readonly Candidate[];
   /** How many may hold it at once. */
   readonly slots: number;
+  /** Why its holders are unknown. */
+  readonly problem?: string;
 }
 
 interface FoundQueues {
@@ -31,8 +42,6 @@ interface FoundQueues {
 }
 
 const slash = 0x2f;
-/** Semaphores of machines that reboot one after the other: those of FleetLock, and of Flatcar's locksmith. */
-const rebootPrefixes = ["com.coreos.airlock/", "coreos.com/updateengine/rebootlock/"];
 
 /** Searches the keys of at most `leasesMax` leases, with a call for each. Errors: GatewayError. */
 export async function loadQueues(leasesMax: number, signal: AbortSignal): Promise<FoundQueues> {
@@ -61,47 +70,46 @@ export async function loadQueues(leasesMax: number, signal: AbortSignal): Promis
   return { queues, leaseCount };
 }
 
-/** Reboot slots by group. Empty if this user may not see them. */
-export async function loadReboots(signal: AbortSignal): Promise<readonly Queue[]> {
-  const found = await Promise.all(
-    rebootPrefixes.map(async (prefix) => {
-      try {
-        return (await range(utf8(prefix), { end: prefixEnd(utf8(prefix)), signal })).pairs;
-      } catch (error) {
-        if (error instanceof GatewayError) return [];
-        throw error;
-      }
-    }),
-  );
-  const pairs = found.flat();
-  return pairs
-    .filter(({ key }) => shownKey(key).endsWith("/semaphore"))
-    .map((pair) => rebootQueue(pair, pairs));
+/** Loads the semaphores of FleetLock and of Flatcar's locksmith, as far as this user may read them. Errors: GatewayError. */
+export async function loadReboots({ mayRead }: Rights, signal: AbortSignal): Promise<readonly Queue[]> {
+  const prefixes = [airlockPrefix, locksmithPrefix].map(utf8).filter((key) => mayRead(key, prefixEnd(key)));
+  const found = await Promise.all(prefixes.map((key) => range(key, { end: prefixEnd(key), signal })));
+  const pairs = found.flatMap((one) => one.pairs);
+  const keys = pairs.map(({ key }) => shownKey(key));
+  return pairs.flatMap((pair) => rebootQueue(pair, keys) ?? []);
 }
 
-function rebootQueue(semaphore: Pair, pairs: readonly Pair[]): Queue {
-  const key = shownKey(semaphore.key);
-  const group = /groups\/([^/]+)\//.exec(key)?.[1] ?? "";
-  let content: {
-    readonly total_slots?: number;
-    readonly max?: number;
-    readonly holders?: readonly string[] | null;
-  } = {};
+/** Returns undefined if `pair` is no semaphore. The waiting machines are among `keys`. */
+function rebootQueue(pair: Pair, keys: readonly string[]): Queue | undefined {
+  const key = shownKey(pair.key);
+  const { kind, group } = groupOfKey(key) ?? {};
+  if (group === undefined) return undefined;
+  const isAirlock = kind === "airlock";
+  const name = `Reboots${group && ` of ${group}`}${isAirlock ? "" : " (locksmith)"}`;
+  const waitingPrefix = `${airlockFolder(group)}quorate/waiting/`;
+  const waiting = keys
+    .filter((other) => isAirlock && other.startsWith(waitingPrefix))
+    .map((other) => ({ value: other.slice(waitingPrefix.length) }));
   try {
-    content = JSON.parse(readableText(semaphore.value) ?? "");
-  } catch {}
-  const waitingPrefix = `com.coreos.airlock/groups/${group}/quorate/waiting/`;
-  const waiting = key.startsWith("com.coreos")
-    ? pairs.map((pair) => shownKey(pair.key)).filter((name) => name.startsWith(waitingPrefix))
-    : [];
-  return {
-    name: `Reboots${group && ` of ${group}`}${key.startsWith("coreos.com") ? " (locksmith)" : ""}`,
-    slots: content.total_slots ?? content.max ?? 1,
-    holders: (content.holders ?? []).map((id) => ({ lease: "", value: String(id) })),
-    waiting: waiting.map((name) => ({ lease: "", value: name.slice(waitingPrefix.length) })),
-  };
+    const { slots, holders } = (isAirlock ? parseAirlock : parseLocksmith)(
+      key,
+      readableText(pair.value) ?? "",
+    );
+    return { name, slots, holders: holders.map((value) => ({ value })), waiting };
+  } catch (error) {
+    if (!(error instanceof RebootDataError)) throw error;
+    return { name, slots: 1, holders: [], waiting, problem: error.message };
+  }
 }
 
-function candidateOf({ lease, value }: Pair): Candidate {
-  return { lease: BigInt(lease).toString(16), value: readableText(value) ?? `${value.length} bytes` };
+function candidateOf(pair: Pair): Candidate {
+  return { pair, value: readableText(pair.value) ?? `${pair.value.length} bytes` };
+}
+
+/** Deletes the key of this holder. Errors: Error if it has left the queue since it was shown; GatewayError. */
+export async function release({ key, createRevision }: Pair): Promise<void> {
+  // A leader may have proclaimed another value.
+  const now = await get(key);
+  if (now?.createRevision !== createRevision || !(await writeIfSame([now], [{ key }])))
+    throw new Error("The holder has changed meanwhile. Nothing was released.");
 }

@@ -8,8 +8,9 @@ import {
   readGrpcEntry,
   readRegistratorEntry,
 } from "../../../src/client/recipes/service-entries.js";
-import { fromBase64, shownKey, toBase64, utf8 } from "../api/bytes.js";
-import { call } from "../api/gateway.js";
+import { KeyListOrder } from "../../../src/gen/quorate.js";
+import { shownKey, utf8 } from "../api/bytes.js";
+import { rpc } from "../api/gateway.js";
 import type { LiveEntry } from "../api/live-entries.js";
 import { loadRevisionTimes } from "../operations/history-extent.js";
 
@@ -112,21 +113,16 @@ export async function loadGoneInstances(
 ): Promise<readonly GoneInstance[]> {
   // Below a prefix for gRPC, any other key may have been deleted.
   if (read === readGrpcEntry) return [];
-  const [{ entries = [] }, times] = await Promise.all([
-    call<{
-      entries?: readonly { readonly name?: string; readonly keys?: string; readonly mod_revision?: string }[];
-    }>(
-      "keys/list",
-      { prefix: toBase64(utf8(prefix)), deleted: true, order: "CHANGE", limit: goneMax },
-      { signal },
-    ),
+  const request = { prefix: utf8(prefix), deleted: true, order: KeyListOrder.CHANGE, limit: BigInt(goneMax) };
+  const [{ entries }, times] = await Promise.all([
+    rpc("keys/list", request, { signal }),
     loadRevisionTimes(signal),
   ]);
   return entries
-    .filter(({ keys = "0" }) => keys === "0")
-    .map(({ name, mod_revision }) => {
-      const key = shownKey(fromBase64(name));
-      const at = times.findIndex(({ revision }) => revision >= Number(mod_revision));
+    .filter(({ keys }) => keys === 0n)
+    .map(({ name, modRevision }) => {
+      const key = shownKey(name);
+      const at = times.findIndex(({ revision }) => revision >= Number(modRevision));
       // Before the first sample, it can have been at any time.
       const sinceMs = at > 0 ? times[at]!.atMs : at === 0 ? undefined : Date.now();
       return { key, address: addressInKey(key), sinceMs };

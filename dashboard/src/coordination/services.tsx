@@ -1,8 +1,11 @@
 import { useState } from "preact/hooks";
 import { durationText } from "../../../src/base/text/quantities.js";
-import { Code, GatewayError } from "../api/gateway.js";
+import { prefixEnd, utf8 } from "../api/bytes.js";
+import { isDenied } from "../api/gateway.js";
 import { useLiveEntries } from "../api/live-entries.js";
 import { usePolled } from "../api/polled.js";
+import { useRights } from "../api/rights.js";
+import { NotAllowed } from "../parts/not-allowed.js";
 import { Card, Page } from "../parts/page.js";
 import { Badge, Empty, Loaded } from "../parts/states.js";
 import { Table } from "../parts/table.js";
@@ -31,20 +34,20 @@ interface ServiceExtras {
 
 /** The entries are always as they are now. The rest is asked for from time to time, and when they change. */
 function useServices(grpcPrefix: string) {
-  const [dns, registrator] = formats;
+  const { mayRead } = useRights();
   const all = [...formats, grpcFormat(grpcPrefix)];
-  const found = [
-    useLiveEntries(dns!.prefix),
-    useLiveEntries(registrator!.prefix),
-    useLiveEntries(grpcPrefix),
-  ];
+  const unreadable = all
+    .map(({ prefix }) => prefix)
+    .filter((prefix) => prefix !== "" && !mayRead(utf8(prefix), prefixEnd(utf8(prefix))));
+  const [dns, registrator, grpc] = all.map(({ prefix }) => (unreadable.includes(prefix) ? "" : prefix));
+  const found = [useLiveEntries(dns!), useLiveEntries(registrator!), useLiveEntries(grpc!)];
   const leases = found.flatMap(({ value = [] }) => value.map(([, { lease }]) => String(lease ?? 0)));
   const known = [...new Set(leases)].filter((id) => id !== "0").slice(0, leasesMax);
   const details = usePolled(
     async (signal): Promise<ServiceExtras> => {
       const [views, ...gone] = await Promise.all([
         leasesOf(known, signal),
-        ...all.map((format) => loadGoneInstances(format, signal)),
+        ...all.map((format) => (unreadable.includes(format.prefix) ? [] : loadGoneInstances(format, signal))),
       ]);
       return { gone, leases: new Map(views.map((lease) => [lease.id, lease])) };
     },
@@ -58,6 +61,7 @@ function useServices(grpcPrefix: string) {
   const isRead = formats.every((_, at) => found[at]!.value !== undefined);
   return {
     ...details,
+    unreadable,
     value:
       isRead && details.value !== undefined
         ? { services: services.toSorted((a, b) => (a.name < b.name ? -1 : 1)), leases: details.value.leases }
@@ -82,10 +86,15 @@ export function Services() {
         value={grpcPrefix}
         onInput={({ currentTarget }) => setGrpcPrefix(currentTarget.value)}
       />
+      {services.unreadable.length > 0 && (
+        <NotAllowed>
+          Services below {services.unreadable.join(" and ")} are missing here: you may not read them.
+        </NotAllowed>
+      )}
       <Loaded from={services}>
         {({ services: found, leases }) =>
           found.length === 0 ? (
-            <Empty title="No services">
+            <Empty title={services.unreadable.length > 0 ? "No services that you may read" : "No services"}>
               Register one: <code>quorate service register shop 10.0.0.7:8080 --check-http …</code>
             </Empty>
           ) : (
@@ -113,13 +122,13 @@ export function Services() {
   );
 }
 
-/** Loads the leases, which show when programs last renewed their entries. */
+/** Loads the leases, which show when the entries expire. */
 async function leasesOf(ids: readonly string[], signal: AbortSignal): Promise<readonly LeaseView[]> {
   try {
     return await loadEachLease(ids, signal);
   } catch (error) {
     // A user who may read the services alone sees no leases.
-    if (error instanceof GatewayError && error.code === Code.PermissionDenied) return [];
+    if (isDenied(error)) return [];
     throw error;
   }
 }
@@ -168,5 +177,5 @@ function Instances({
 function renewalText(lease: string, leases: ServiceExtras["leases"]): string {
   if (lease === "0") return "stays until somebody deletes it";
   const found = leases.get(lease);
-  return found ? `renewed ${durationText((found.grantedSeconds - found.leftSeconds) * 1_000)} ago` : "";
+  return found ? `expires in ${durationText(found.leftSeconds * 1_000)} unless it is renewed` : "";
 }

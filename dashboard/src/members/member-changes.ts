@@ -1,18 +1,13 @@
 /** Changes of the members. The leader checks each as for the commands `quorate member …`. */
-import { retryWhileLeaderIsNew, startSettings } from "../../../src/client/services/member-steps.js";
+import {
+  nameProblem,
+  peerUrlProblem,
+  retryWhileLeaderIsNew,
+  startSettings,
+} from "../../../src/client/services/member-steps.js";
 import type { ClusterView, MemberView } from "../../../src/diagnosis/cluster-view.js";
-import type { SharedFlags } from "../../../src/gen/trouble.js";
-import { call } from "../api/gateway.js";
-
-interface ChangedMembers {
-  readonly member?: { readonly ID: string };
-  readonly members: readonly {
-    readonly ID: string;
-    readonly name?: string;
-    readonly peerURLs?: readonly string[];
-  }[];
-  readonly sharedFlags?: SharedFlags;
-}
+import type { MemberAddResponse } from "../../../src/gen/etcdserver.js";
+import { rpc } from "../api/gateway.js";
 
 /** Environment variables for the process of a new member. */
 export type StartSettings = ReturnType<typeof startSettings>;
@@ -23,55 +18,56 @@ export interface NewMember {
   readonly peerUrls: string;
 }
 
-/** Adds a learner. With `votes` it becomes a voting member as soon as it has all data. Errors: GatewayError. */
-export async function addMember(
-  added: NewMember,
-  { votes }: { readonly votes: boolean },
-): Promise<StartSettings> {
+/** Adds a learner. With `votes` it becomes a voting member as soon as it has all data. Errors: those of `add`. */
+export function addMember(added: NewMember, { votes }: { readonly votes: boolean }): Promise<StartSettings> {
   const path = votes ? "cluster/member/add-planned" : "cluster/member/add";
-  const request = { peerURLs: urlsOf(added), isLearner: true };
-  return settingsOf(await retryWhileLeaderIsNew(() => call<ChangedMembers>(path, request)), added);
+  return add(added, (peerURLs) => rpc(path, { peerURLs, isLearner: true }));
 }
 
-/** Adds a learner that takes the vote of `old` when it has all data. Errors: GatewayError. */
-export async function replaceMember(old: MemberView, added: NewMember): Promise<StartSettings> {
-  const request = { ID: old.id, peerURLs: urlsOf(added) };
-  return settingsOf(
-    await retryWhileLeaderIsNew(() => call<ChangedMembers>("cluster/member/replace", request)),
-    added,
+/** Adds a learner that takes the vote of `old` when it has all data. Errors: those of `add`. */
+export function replaceMember(old: MemberView, added: NewMember): Promise<StartSettings> {
+  return add(added, (peerURLs) => rpc("cluster/member/replace", { ID: BigInt(old.id), peerURLs }));
+}
+
+/** Errors: Error if the name or a URL cannot be used; GatewayError. */
+async function add(
+  added: NewMember,
+  send: (peerUrls: string[]) => Promise<MemberAddResponse>,
+): Promise<StartSettings> {
+  const name = added.name.trim();
+  const urls = added.peerUrls.split(",").map((url) => url.trim());
+  if (name === "") throw new Error("The member needs a name.");
+  if (urls.includes("")) throw new Error("The member needs a peer URL, such as http://10.0.0.4:2380.");
+  const urlProblem = urls.map(peerUrlProblem).find((problem) => problem !== undefined);
+  if (urlProblem !== undefined) throw new Error(`The peer URL is invalid: ${urlProblem}`);
+  const problem = await nameProblem(name, urls, (linearizable) =>
+    rpc("cluster/member/list", { linearizable }),
   );
+  if (problem !== undefined) throw new Error(problem);
+  const { member, members, sharedFlags } = await retryWhileLeaderIsNew(() => send(urls));
+  return startSettings({ member: member?.ID, members, sharedFlags }, name, urls.join());
 }
 
 export async function promoteMember({ id }: MemberView): Promise<void> {
-  await retryWhileLeaderIsNew(() => call("cluster/member/promote", { ID: id }));
+  await retryWhileLeaderIsNew(() => rpc("cluster/member/promote", { ID: BigInt(id) }));
 }
 
 /** Both end the member, so another one is asked. Errors: GatewayError. */
 export async function removeMember(member: MemberView, cluster: ClusterView): Promise<void> {
   await retryWhileLeaderIsNew(() =>
-    call("cluster/member/remove", { ID: member.id }, otherThan(member, cluster)),
+    rpc("cluster/member/remove", { ID: BigInt(member.id) }, otherThan(member, cluster)),
   );
 }
 
 export async function repairMember(member: MemberView, cluster: ClusterView): Promise<void> {
   await retryWhileLeaderIsNew(() =>
-    call("cluster/member/repair", { ID: member.id }, otherThan(member, cluster)),
+    rpc("cluster/member/repair", { ID: BigInt(member.id) }, otherThan(member, cluster)),
   );
 }
 
 function otherThan(member: MemberView, { members }: ClusterView): { readonly endpoint?: string | undefined } {
-  const other = members.find(({ id, status }) => id !== member.id && status !== undefined);
+  const other = members.find(
+    ({ id, status, isLearner }) => id !== member.id && status !== undefined && !isLearner,
+  );
   return { endpoint: other?.urls[0] };
-}
-
-function urlsOf({ peerUrls }: NewMember): readonly string[] {
-  return peerUrls.split(",").map((url) => url.trim());
-}
-
-function settingsOf(
-  { member, members, sharedFlags }: ChangedMembers,
-  { name, peerUrls }: NewMember,
-): StartSettings {
-  const listed = members.map((one) => ({ name: "", peerURLs: [], ...one }));
-  return startSettings({ member: member?.ID, members: listed, sharedFlags }, name, peerUrls);
 }

@@ -1,6 +1,5 @@
 import { useState } from "preact/hooks";
-import { peerUrlProblem } from "../../../src/client/services/member-steps.js";
-import { Notice } from "../parts/states.js";
+import { ActionButton, ActionStatus, Form, useAction } from "../parts/action.js";
 import { addMember, type NewMember, type StartSettings } from "./member-changes.js";
 
 /** The name and the address of a member that is to come. */
@@ -34,39 +33,17 @@ export function NewMemberFields({
   );
 }
 
-/** Returns the reason why these fields cannot be sent, or undefined. */
-export function problemOf({ name, peerUrls }: NewMember): string | undefined {
-  if (name === "") return "The member needs a name";
-  for (const url of peerUrls.split(",")) {
-    const problem = peerUrlProblem(url);
-    if (problem !== undefined) return problem;
-  }
-  return undefined;
-}
-
 const nothing: NewMember = { name: "", peerUrls: "" };
 
 export function NewMemberForm({ onAdded }: { readonly onAdded: (settings: StartSettings) => void }) {
   const [value, setValue] = useState(nothing);
   const [votes, setVotes] = useState(true);
-  const [isRunning, setRunning] = useState(false);
-  const [problem, setProblem] = useState<string>();
-  const submit = async (event: SubmitEvent): Promise<void> => {
-    event.preventDefault();
-    const wrong = problemOf(value);
-    setProblem(wrong);
-    if (wrong !== undefined) return;
-    setRunning(true);
-    try {
-      onAdded(await addMember(value, { votes }));
-      setValue(nothing);
-    } catch (error) {
-      setProblem((error as Error).message);
-    }
-    setRunning(false);
-  };
+  const add = useAction(async () => {
+    onAdded(await addMember(value, { votes }));
+    setValue(nothing);
+  });
   return (
-    <form class="form" onSubmit={submit}>
+    <Form action={add}>
       <NewMemberFields value={value} onChange={setValue} />
       <label class="row">
         <input
@@ -76,12 +53,12 @@ export function NewMemberForm({ onAdded }: { readonly onAdded: (settings: StartS
         />
         Promote it as soon as it has caught up
       </label>
-      {problem && <Notice kind="bad">{problem}</Notice>}
-      <p class="row">
-        <button type="submit" disabled={isRunning}>
+      <div class="row">
+        <ActionButton action={add} type="submit">
           Add
-        </button>
-      </p>
-    </form>
+        </ActionButton>
+        <ActionStatus action={add} />
+      </div>
+    </Form>
   );
 }

@@ -7,7 +7,7 @@ import type { ClusterView, MemberView } from "../../../src/diagnosis/cluster-vie
 import { AskFirst, Question } from "../parts/dialog.js";
 import { DialogButton } from "../parts/dialog-button.js";
 import { removeMember, repairMember, replaceMember, type StartSettings } from "./member-changes.js";
-import { NewMemberFields, problemOf } from "./member-form.js";
+import { NewMemberFields } from "./member-form.js";
 import { faultTolerance, nameOf, votersOf } from "./member-text.js";
 
 interface ChangeProps {
@@ -89,7 +89,6 @@ function ReplaceForm({ member, view, added, onClose }: ReplaceProps & { readonly
       title={`Replace ${nameOf(member)}?`}
       safe="Keep it"
       action="Add its successor"
-      isBlocked={problemOf(value) !== undefined}
       run={async () => added(await replaceMember(member, value))}
       onClose={onClose}
     >

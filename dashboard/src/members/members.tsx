@@ -1,14 +1,17 @@
 /** The members of the cluster, and what operators change about them. */
 
-import { useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { assignment } from "../../../src/base/text/printed-text.js";
 import { bytesText } from "../../../src/base/text/quantities.js";
 import type { ClusterView, MemberView } from "../../../src/diagnosis/cluster-view.js";
 import { toleranceOf } from "../../../src/diagnosis/link-problems.js";
 import { loadCluster } from "../api/cluster.js";
-import { call } from "../api/gateway.js";
+import { rpc } from "../api/gateway.js";
 import { usePolled } from "../api/polled.js";
+import { useRights } from "../api/rights.js";
+import { ActionButton, ActionStatus, useAction } from "../parts/action.js";
 import { AskFirst } from "../parts/dialog.js";
+import { NeedsRoot } from "../parts/not-allowed.js";
 import { Card, Page } from "../parts/page.js";
 import { Loaded, Notice } from "../parts/states.js";
 import { type Column, Table } from "../parts/table.js";
@@ -22,7 +25,9 @@ import { RoleBadge } from "./role-badge.js";
 
 const intervalMs = 3_000;
 
-export function Members({ readOnly }: PanelProps) {
+export function Members(props: PanelProps) {
+  const { isAdmin } = useRights();
+  const readOnly = props.readOnly || !isAdmin;
   const cluster = usePolled(loadCluster, intervalMs);
   const [settings, setSettings] = useState<StartSettings>();
   const added = (start: StartSettings): void => {
@@ -37,7 +42,9 @@ export function Members({ readOnly }: PanelProps) {
       <Loaded from={cluster}>
         {(view) => (
           <>
-            {settings && <Start settings={settings} onClose={() => setSettings(undefined)} />}
+            {settings && (
+              <Start key={settings.join()} settings={settings} onClose={() => setSettings(undefined)} />
+            )}
             <Card title={toleranceText(view)}>
               <Table
                 label="Members"
@@ -46,6 +53,7 @@ export function Members({ readOnly }: PanelProps) {
                 keyOf={({ id }) => id}
               />
             </Card>
+            {!props.readOnly && !isAdmin && <NeedsRoot to="add, change or remove members" />}
             {!readOnly && (
               <div class="cards">
                 <Card title="Add a member">
@@ -146,7 +154,11 @@ function Lead({
       action="Make leader"
       isHarmless
       run={async () => {
-        await call("maintenance/transfer-leadership", { targetID: member.id }, { endpoint: leader?.urls[0] });
+        await rpc(
+          "maintenance/transfer-leadership",
+          { targetID: BigInt(member.id) },
+          { endpoint: leader?.urls[0] },
+        );
         changed();
       }}
     >
@@ -157,21 +169,35 @@ function Lead({
 
 function Start({ settings, onClose }: { readonly settings: StartSettings; readonly onClose: () => void }) {
   const text = settings.map(([variable, value]) => assignment(variable, value)).join("\n");
+  const shown = useRef<HTMLPreElement>(null);
+  // The form that has added the member is further down.
+  useLayoutEffect(() => void shown.current!.scrollIntoView({ block: "center" }), []);
+  const copy = useAction(async () => {
+    try {
+      await navigator.clipboard.writeText(text);
+      return "Copied";
+    } catch {
+      // A page without TLS has no clipboard.
+      getSelection()?.selectAllChildren(shown.current!);
+      return "The browser does not let this page copy. The settings are selected: copy them yourself.";
+    }
+  });
   return (
     <Notice kind="accent">
       <p>
         <strong>Start the new member with these settings</strong>, an empty data directory, and the other
         flags of your members:
       </p>
-      <pre>{text}</pre>
-      <p class="row">
-        <button type="button" onClick={() => navigator.clipboard.writeText(text)}>
-          Copy
-        </button>
+      <pre ref={shown} class="settings">
+        {text}
+      </pre>
+      <div class="row">
+        <ActionButton action={copy}>Copy</ActionButton>
         <button type="button" onClick={onClose}>
           Close
         </button>
-      </p>
+        <ActionStatus action={copy} />
+      </div>
     </Notice>
   );
 }

@@ -2,7 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { bytesText, durationText } from "../../../src/base/text/quantities.js";
-import { call } from "../api/gateway.js";
+import { rpc } from "../api/gateway.js";
 import { usePolled } from "../api/polled.js";
 import { Choice } from "../parts/choice.js";
 import { Question } from "../parts/dialog.js";
@@ -11,6 +11,8 @@ import { type HistoryExtent, loadHistoryExtent } from "./history-extent.js";
 
 /** Each look visits all keys. */
 const intervalMs = 60_000;
+/** The answer comes when the old values are removed from the disk. */
+const compactMsMax = 60_000;
 const keptChanges = 1_000;
 /** A member that has just started does not know the revision of an earlier time. */
 const recentMsMin = 60_000;
@@ -82,7 +84,7 @@ function CompactQuestion({ history: polled, done, onClose }: CompactQuestionProp
       isBlocked={removed === 0}
       onClose={onClose}
       run={async () => {
-        await call("kv/compaction", { revision: target, physical: true });
+        await rpc("kv/compaction", { revision: BigInt(target), physical: true }, { timeoutMs: compactMsMax });
         done(`Compacted: the history begins at revision ${target} now.`);
       }}
     >

@@ -1,8 +1,8 @@
 /** How much history the store has, and where the recent part of it begins. */
 import { Gaps } from "../../../src/core/mvcc/gaps.js";
 import { gapsIn } from "../../../src/core/timelines/timelines.js";
-import { toBase64 } from "../api/bytes.js";
-import { call } from "../api/gateway.js";
+import { rpc } from "../api/gateway.js";
+import { requestText } from "../api/requests.js";
 
 export interface HistoryExtent {
   readonly newest: number;
@@ -16,46 +16,32 @@ export interface HistoryExtent {
   readonly recent: RevisionAt | undefined;
 }
 
-interface RevisionAt {
+/** A member's revision and store size at an earlier time. */
+export interface RevisionAt {
   readonly atMs: number;
+  readonly storeBytes: number;
   readonly revision: number;
 }
 
 /** The newest revision at times of the last hour, the oldest first. It begins with the start of this member. */
 export async function loadRevisionTimes(signal: AbortSignal): Promise<readonly RevisionAt[]> {
-  return (await fetch("load", { signal })).json() as Promise<readonly RevisionAt[]>;
+  return JSON.parse(await requestText("/dashboard/load", { signal }));
 }
 
 /** Errors: GatewayError. */
 export async function loadHistoryExtent(signal: AbortSignal): Promise<HistoryExtent> {
-  const [{ header, total }, metrics, samples, gaps] = await Promise.all([
-    call<{ header: { revision: string }; total?: { history_bytes?: string } }>(
-      "keys/list",
-      { delimiter: toBase64(Uint8Array.of(0)), limit: 1, deleted: true },
-      { signal },
-    ),
-    fetch("/metrics", { signal }).then((answer) => answer.text()),
+  const [{ header, total }, metrics, samples, { histories }] = await Promise.all([
+    rpc("keys/list", { delimiter: Uint8Array.of(0), limit: 1n, deleted: true }, { signal }),
+    requestText("/metrics", { signal }),
     loadRevisionTimes(signal),
-    loadGaps(signal),
+    rpc("standby/status", {}, { signal }),
   ]);
   const compacted = /^etcd_debugging_mvcc_compact_revision (\S+)$/m.exec(metrics)?.[1];
   return {
-    newest: Number(header.revision),
+    newest: Number(header!.revision),
     compacted: Math.max(0, Number(compacted ?? 0)),
-    gaps,
-    bytes: Number(total?.history_bytes ?? 0),
+    gaps: new Gaps(gapsIn(histories)),
+    bytes: Number(total?.historyBytes ?? 0),
     recent: samples[0],
   };
-}
-
-async function loadGaps(signal: AbortSignal): Promise<Gaps> {
-  type Listed = { readonly id: string; readonly last_revision?: string; readonly first_revision?: string };
-  const { histories = [] } = await call<{ histories?: readonly Listed[] }>("standby/status", {}, { signal });
-  const timelines = histories.map(({ id, last_revision = "0", first_revision = "0" }) => ({
-    id,
-    lastRevision: BigInt(last_revision),
-    firstRevision: BigInt(first_revision),
-    endedMs: 0n,
-  }));
-  return new Gaps(gapsIn(timelines));
 }

@@ -1,18 +1,27 @@
 import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
 import { bytesText } from "../../../src/base/text/quantities.js";
-import { fromBase64 } from "../api/bytes.js";
 import { loadCluster } from "../api/cluster.js";
-import { call, stream } from "../api/gateway.js";
+import { rpc, rpcStream } from "../api/gateway.js";
+import { useRights } from "../api/rights.js";
 import { download } from "../download.js";
 import { nameOf } from "../members/member-text.js";
+import { ActionButton, type ActionContext, ActionStatus, useAction } from "../parts/action.js";
+import { NeedsRoot } from "../parts/not-allowed.js";
 import { Card, Page } from "../parts/page.js";
-import { Notice } from "../parts/states.js";
 import type { PanelProps } from "../shell/panel-props";
 import { Compact } from "./compact.js";
 
+/** Both take a time that grows with the store: a defragmentation, and the start of a snapshot. */
+const longCallMs = 300_000;
+
 /** The page of occasional maintenance tasks, each with a description of its effect. */
 export function Operations({ readOnly }: PanelProps) {
+  if (!useRights().isAdmin)
+    return (
+      <Page title="Operations">
+        <NeedsRoot to="back up, compact or defragment the store" />
+      </Page>
+    );
   return (
     <Page title="Operations">
       <div class="cards">
@@ -40,54 +49,47 @@ interface OperationProps {
   readonly label: string;
   readonly children: ComponentChildren;
   /** Returns what to say afterwards. */
-  readonly run: (progress: (text: string) => void) => Promise<string>;
+  readonly run: (context: ActionContext) => Promise<string>;
 }
 
 function Operation({ title, label, children, run }: OperationProps) {
-  const [isRunning, setRunning] = useState(false);
-  const [outcome, setOutcome] = useState("");
-  const [problem, setProblem] = useState<string>();
-  const start = async (): Promise<void> => {
-    setRunning(true);
-    setProblem(undefined);
-    try {
-      setOutcome(await run(setOutcome));
-    } catch (error) {
-      setOutcome("");
-      setProblem((error as Error).message);
-    }
-    setRunning(false);
-  };
+  const action = useAction(run, { canStop: true });
   return (
     <Card title={title}>
       <p>{children}</p>
-      {problem && <Notice kind="bad">{problem}</Notice>}
-      <p class="row">
-        <button type="button" disabled={isRunning} onClick={start}>
-          {label}
-        </button>
-        <output>{outcome}</output>
-      </p>
+      <div class="row">
+        <ActionButton action={action}>{label}</ActionButton>
+        <ActionStatus action={action} />
+      </div>
     </Card>
   );
 }
 
-async function defragment(progress: (text: string) => void): Promise<string> {
-  const { members } = await loadCluster(new AbortController().signal);
-  for (const member of members) {
-    progress(`${nameOf(member)}…`);
-    await call("maintenance/defragment", {}, { endpoint: member.urls[0] });
+async function defragment({ signal, progress }: ActionContext): Promise<string> {
+  const { members } = await loadCluster(signal);
+  const done: string[] = [];
+  for (const member of members.filter(({ status }) => status !== undefined)) {
+    const name = nameOf(member);
+    progress(`Defragmenting ${name}…`);
+    try {
+      await rpc("maintenance/defragment", {}, { endpoint: member.urls[0], signal, timeoutMs: longCallMs });
+    } catch (error) {
+      throw new Error(
+        `${done.length > 0 ? `Defragmented ${done.join(", ")}. ` : ""}At ${name}: ${(error as Error).message}`,
+      );
+    }
+    done.push(name);
   }
-  return "Defragmented";
+  const silent = members.filter(({ status }) => status === undefined).map(nameOf);
+  return `Defragmented ${done.join(", ")}.${silent.length > 0 ? ` Left out for lack of an answer: ${silent.join(", ")}.` : ""}`;
 }
 
-async function backUp(progress: (text: string) => void): Promise<string> {
+async function backUp({ signal, progress }: ActionContext): Promise<string> {
   const parts: Uint8Array<ArrayBuffer>[] = [];
   let bytes = 0;
-  for await (const { blob } of stream<{ readonly blob?: string }>("maintenance/snapshot", {}, {})) {
-    const part = fromBase64(blob);
-    parts.push(part);
-    bytes += part.length;
+  for await (const { blob } of rpcStream("maintenance/snapshot", {}, { signal, timeoutMs: longCallMs })) {
+    parts.push(blob as Uint8Array<ArrayBuffer>);
+    bytes += blob.length;
     progress(bytesText(bytes));
   }
   download("snapshot.db", new Blob(parts, { type: "application/octet-stream" }));

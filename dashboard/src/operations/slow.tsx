@@ -2,15 +2,17 @@
 
 import { useState } from "preact/hooks";
 import { bytesText, durationText } from "../../../src/base/text/quantities.js";
-import { fromBase64, shownKey } from "../api/bytes.js";
+import type { SlowRequest as WireRequest } from "../../../src/gen/quorate.js";
+import { shownKey } from "../api/bytes.js";
 import { loadCluster } from "../api/cluster.js";
-import { Code, call, GatewayError } from "../api/gateway.js";
+import { isDenied, rpc } from "../api/gateway.js";
+import { answerMsMax } from "../api/other-members.js";
 import { usePolled } from "../api/polled.js";
 import { nameOf } from "../members/member-text.js";
 import { clockText } from "../numbers.js";
 import { Choice } from "../parts/choice.js";
 import { Card, Page } from "../parts/page.js";
-import { Badge, Empty, Loaded } from "../parts/states.js";
+import { Badge, Empty, Loaded, Notice } from "../parts/states.js";
 import { type Column, Table } from "../parts/table.js";
 
 const intervalMs = 5_000;
@@ -26,51 +28,42 @@ interface SlowRequest {
   readonly member: string;
 }
 
-interface JsonRequest {
-  readonly at_ms: string;
-  readonly took_us: string;
-  readonly kind: string;
-  readonly key?: string;
-  readonly user?: string;
-  readonly bytes?: string;
-  readonly failed?: boolean;
+interface SlowRequests {
+  readonly found: readonly SlowRequest[];
+  /** The members that have not listed theirs. */
+  readonly missing: readonly string[];
 }
 
 /** Errors: GatewayError if this user may not see it. */
-async function loadSlow(signal: AbortSignal): Promise<readonly SlowRequest[]> {
-  const { members } = await loadCluster(signal);
-  const found = await Promise.all(
-    members
-      .filter(({ status }) => status !== undefined)
-      .map(async (member) => {
-        try {
-          const options = { endpoint: member.urls[0], signal };
-          const { requests = [] } = await call<{ requests?: readonly JsonRequest[] }>(
-            "slow-requests",
-            {},
-            options,
-          );
-          return requests.map((json) => requestOf(json, nameOf(member)));
-        } catch (error) {
-          // A member of etcd does not know the call.
-          if (!(error instanceof GatewayError) || error.code === Code.PermissionDenied) throw error;
-          return [];
-        }
-      }),
+async function loadSlow(signal: AbortSignal): Promise<SlowRequests> {
+  const members = (await loadCluster(signal)).members.filter(({ urls }) => urls.length > 0);
+  const lists = await Promise.all(
+    members.map(async (member) => {
+      if (member.status === undefined) return undefined;
+      try {
+        const options = { endpoint: member.urls[0], signal, timeoutMs: answerMsMax };
+        const { requests } = await rpc("slow-requests", {}, options);
+        return requests.map((request) => requestOf(request, nameOf(member)));
+      } catch (error) {
+        if (isDenied(error)) throw error;
+        // A member of etcd does not know the call.
+        return undefined;
+      }
+    }),
   );
-  return found.flat().sort((a, b) => b.tookMs - a.tookMs);
+  return {
+    found: lists.flatMap((list) => list ?? []).sort((a, b) => b.tookMs - a.tookMs),
+    missing: members.filter((_, at) => lists[at] === undefined).map(nameOf),
+  };
 }
 
-function requestOf(json: JsonRequest, member: string): SlowRequest {
-  const { at_ms, took_us, kind, key, user = "", bytes = "0", failed = false } = json;
+function requestOf({ atMs, tookUs, key, bytes, ...rest }: WireRequest, member: string): SlowRequest {
   return {
-    atMs: Number(at_ms),
-    tookMs: Number(took_us) / 1_000,
-    kind,
-    key: shownKey(fromBase64(key)),
-    user,
+    ...rest,
+    atMs: Number(atMs),
+    tookMs: Number(tookUs) / 1_000,
+    key: shownKey(key),
     bytes: Number(bytes),
-    failed,
     member,
   };
 }
@@ -93,18 +86,24 @@ export function Slow() {
       about="The 20 slowest of each minute at each member, from 10 ms on, in the last ten minutes."
       actions={<Choice label="Group by" options={groupings} value={grouping} onChange={setGrouping} />}
     >
-      <Loaded from={requests}>
-        {(found) => {
-          if (found.length === 0)
-            return <Empty title="Nothing is slow">All requests took less than 10 ms.</Empty>;
-          return (
-            <Card
-              title={grouping === "none" ? "The slowest first" : `By ${groupings[grouping].toLowerCase()}`}
-            >
-              {grouping === "none" ? <Requests rows={found} /> : <Groups {...{ found, grouping }} />}
-            </Card>
-          );
-        }}
+      <Loaded from={requests} denied="Only users with the role root may see the slow requests.">
+        {({ found, missing }) => (
+          <>
+            {missing.length > 0 && (
+              <Notice kind="warn">The requests at {missing.join(", ")} are unknown.</Notice>
+            )}
+            {found.length === 0 && missing.length === 0 && (
+              <Empty title="Nothing is slow">All requests took less than 10 ms.</Empty>
+            )}
+            {found.length > 0 && (
+              <Card
+                title={grouping === "none" ? "The slowest first" : `By ${groupings[grouping].toLowerCase()}`}
+              >
+                {grouping === "none" ? <Requests rows={found} /> : <Groups {...{ found, grouping }} />}
+              </Card>
+            )}
+          </>
+        )}
       </Loaded>
     </Page>
   );

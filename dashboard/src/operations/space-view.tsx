@@ -1,13 +1,15 @@
 import { bytesText, countText, durationText } from "../../../src/base/text/quantities.js";
-import { shownKey } from "../api/bytes.js";
+import { prefixEnd, sameBytes, shownKey } from "../api/bytes.js";
 import { usePolled } from "../api/polled.js";
+import { useRights } from "../api/rights.js";
 import { addressOf, useKeyInAddress } from "../keys/key-address.js";
 import type { KeyEntry } from "../keys/key-list.js";
 import { keysText } from "../numbers.js";
 import { Page } from "../parts/page.js";
 import { Empty, Loaded } from "../parts/states.js";
 import { type Column, Table } from "../parts/table.js";
-import { type EarlierSize, loadSpace, type Space } from "./space.js";
+import type { RevisionAt } from "./history-extent.js";
+import { loadSpace, type Space } from "./space.js";
 
 const intervalMs = 30_000;
 /** Rows that a person looks through. The rest is one row. */
@@ -21,7 +23,7 @@ export function SpaceView() {
   const space = usePolled((signal) => loadSpace(prefix, signal), intervalMs, [shownKey(prefix)]);
   return (
     <Page title="Space" about="What the keys of this cluster take, with their history.">
-      <Loaded from={space}>
+      <Loaded from={space} denied={<ReadablePrefixes />}>
         {(value) => (
           <>
             {prefix.length === 0 && <Use {...value} />}
@@ -30,6 +32,24 @@ export function SpaceView() {
         )}
       </Loaded>
     </Page>
+  );
+}
+
+function ReadablePrefixes() {
+  const prefixes = useRights().permissions.filter(
+    ({ mayRead, key, end }) => mayRead && sameBytes(end, prefixEnd(key)),
+  );
+  return (
+    <>
+      Only users who may read all keys of a prefix may see its space.
+      {prefixes.length > 0 && " You may read "}
+      {prefixes.map(({ key }, at) => [
+        <a key={at} href={addressOf("space", key)}>
+          {shownKey(key)}
+        </a>,
+        at === prefixes.length - 1 ? "." : ", ",
+      ])}
+    </>
   );
 }
 
@@ -154,7 +174,7 @@ function Prefixes({ list, prefix, before }: Space) {
   );
 }
 
-function agoText({ atMs }: EarlierSize): string {
+function agoText({ atMs }: RevisionAt): string {
   return durationText(Date.now() - atMs);
 }
 

@@ -1,6 +1,7 @@
 /** What takes the space of the store: keys with their values, and their history, by prefix. */
-import { call } from "../api/gateway.js";
+import { rpc } from "../api/gateway.js";
 import { type KeyList, listedMax, listKeys } from "../keys/key-list.js";
+import { loadRevisionTimes, type RevisionAt } from "./history-extent.js";
 
 export interface Space {
   /** Folders and keys below `prefix`, the largest first. */
@@ -11,14 +12,7 @@ export interface Space {
   /** Negative: no quota. */
   readonly quotaBytes: number;
   /** The oldest look of this member at itself in the last hour; undefined if it has just started. */
-  readonly before: EarlierSize | undefined;
-}
-
-/** A member's store size and revision at an earlier time. */
-export interface EarlierSize {
-  readonly atMs: number;
-  readonly storeBytes: number;
-  readonly revision: number;
+  readonly before: RevisionAt | undefined;
 }
 
 /** etcd's default, where a server does not say it. */
@@ -27,8 +21,8 @@ const defaultQuotaBytes = 2 * 1024 ** 3;
 /** Errors: GatewayError. */
 export async function loadSpace(wanted: Uint8Array, signal: AbortSignal): Promise<Space> {
   const [status, samples] = await Promise.all([
-    call<{ dbSizeInUse?: string; dbSizeQuota?: string }>("maintenance/status", {}, { signal }),
-    fetch("load", { signal }).then((response) => response.json() as Promise<readonly EarlierSize[]>),
+    rpc("maintenance/status", {}, { signal }),
+    loadRevisionTimes(signal),
   ]);
   const [before] = samples;
   const since = before && { since: String(before.revision) };
@@ -43,8 +37,8 @@ export async function loadSpace(wanted: Uint8Array, signal: AbortSignal): Promis
   return {
     list,
     prefix,
-    usedBytes: Number(status.dbSizeInUse ?? 0),
-    quotaBytes: Number(status.dbSizeQuota ?? 0) || defaultQuotaBytes,
+    usedBytes: Number(status.dbSizeInUse),
+    quotaBytes: Number(status.dbSizeQuota) || defaultQuotaBytes,
     before,
   };
 }

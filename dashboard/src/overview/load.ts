@@ -1,12 +1,10 @@
 /** The load history of each member over the last hour. */
 import type { MemberView } from "../../../src/diagnosis/cluster-view.js";
-import { fetchFromMember, withAnswerTimeout } from "../api/other-members.js";
+import { requestText } from "../api/requests.js";
 import type { History, Sample } from "./load-sample.js";
 
 const hourMs = 3_600_000;
 
-/** An hour of samples has about 150 kB. */
-const answerMsMax = 10_000;
 const storageKey = "quorate.history";
 
 /**
@@ -39,10 +37,8 @@ export async function loadHistory(members: readonly MemberView[], signal: AbortS
         const before = known.get(id) ?? [];
         const afterMs = before.at(-1)?.atMs ?? 0;
         try {
-          const url = `${urls[0]}/dashboard/load?after=${afterMs}`;
-          const answer = await fetchFromMember(url, {}, withAnswerTimeout(signal, answerMsMax));
-          if (!answer.ok) return;
-          const news = ((await answer.json()) as readonly Sample[]).filter(({ atMs }) => atMs > afterMs);
+          const text = await requestText(`/dashboard/load?after=${afterMs}`, { endpoint: urls[0], signal });
+          const news = (JSON.parse(text) as readonly Sample[]).filter(({ atMs }) => atMs > afterMs);
           const newestMs = news.at(-1)?.atMs ?? afterMs;
           known.set(
             id,

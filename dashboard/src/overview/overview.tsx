@@ -5,6 +5,8 @@ import { firstRenewalNotes } from "../../../src/diagnosis/certificate-problems.j
 import { type ClusterView, shownName } from "../../../src/diagnosis/cluster-view.js";
 import { automaticChanges } from "../../../src/diagnosis/membership.js";
 import { loadCluster } from "../api/cluster.js";
+import { connection } from "../api/connection.js";
+import { useObserved } from "../api/observed.js";
 import { usePolled } from "../api/polled.js";
 import { Members } from "../members/member-list.js";
 import { Page } from "../parts/page.js";
@@ -21,22 +23,26 @@ export function Overview() {
   const cluster = usePolled(loadCluster, intervalMs);
   return (
     <Page title="Overview">
-      <Loaded from={cluster}>{(value) => <Cluster cluster={value} />}</Loaded>
+      <Loaded from={cluster}>
+        {(value) => <Cluster cluster={value} isOld={cluster.error !== undefined} />}
+      </Loaded>
     </Page>
   );
 }
 
-function Cluster({ cluster }: { readonly cluster: ClusterView }) {
+function Cluster({ cluster, isOld }: { readonly cluster: ClusterView; readonly isOld: boolean }) {
   const { members } = cluster;
   const answering = members.filter(({ status }) => status !== undefined).map(({ id }) => id);
   const history = usePolled((signal) => loadHistory(members, signal), historyIntervalMs, [answering.join()]);
   const problems = findingsOf(cluster);
   const changes = automaticChanges(members);
+  const { silentId } = useObserved(connection);
+  const isCurrent = !isOld && silentId === undefined;
   const awaited = members.filter(({ isAwaited }) => isAwaited).map(shownName);
   return (
     <>
       {awaited.length > 0 && <Notice kind="quiet">No answer yet from {awaited.join(", ")}</Notice>}
-      {problems.length === 0 && awaited.length === 0 && (
+      {isCurrent && problems.length === 0 && awaited.length === 0 && (
         <Notice kind="good">All members answer. Nothing is wrong.</Notice>
       )}
       {problems.length > 0 && (
@@ -78,7 +84,8 @@ function Cluster({ cluster }: { readonly cluster: ClusterView }) {
           </dl>
         </Notice>
       )}
-      <LoadView members={members} history={history} />
+      {/* The page has one notice of old data. */}
+      <LoadView members={members} history={{ ...history, error: isOld ? undefined : history.error }} />
     </>
   );
 }

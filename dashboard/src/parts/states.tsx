@@ -1,6 +1,9 @@
 /** Placeholders for missing data, and small indicators beside data. */
 import type { ComponentChildren } from "preact";
+import { isDenied } from "../api/gateway-error.js";
 import type { PolledValue } from "../api/polled.js";
+import { clockText } from "../numbers.js";
+import { NotAllowed } from "./not-allowed.js";
 
 export type Tone = "quiet" | "accent" | "good" | "warn" | "bad";
 
@@ -32,25 +35,42 @@ export function Empty({
   );
 }
 
-/** Shows polled data; before the first answer that it loads or why it fails, and later that news are missing. */
-export function Loaded<Value>({
-  from: { value, error, refresh },
-  children,
-}: {
+export function Loading() {
+  return <output class="state">Loading…</output>;
+}
+
+interface LoadedProps<Value> {
   readonly from: PolledValue<Value>;
+  /** Says who may see this. It is shown in place of a permission error. */
+  readonly denied?: ComponentChildren;
   readonly children: (value: Value) => ComponentChildren;
-}) {
+}
+
+/** Shows polled data. Before the first answer it says that it loads or why it fails, and later it marks old data. */
+export function Loaded<Value>({
+  from: { value, atMs, error, refresh },
+  denied,
+  children,
+}: LoadedProps<Value>) {
+  if (denied !== undefined && isDenied(error)) return <NotAllowed>{denied}</NotAllowed>;
   const problem = error && (
     <Notice kind="bad">
       <div class="row">
-        <span class="rest">{value === undefined ? error.message : `No news: ${error.message}`}</span>
+        <span class="rest">
+          {value !== undefined && (
+            <strong class="old-data">
+              These data are old{atMs !== undefined && `, from ${clockText(atMs, { seconds: true })}`}.{" "}
+            </strong>
+          )}
+          {error.message}
+        </span>
         <button type="button" onClick={refresh}>
           Try again
         </button>
       </div>
     </Notice>
   );
-  if (value === undefined) return problem ?? <output class="state">Loading…</output>;
+  if (value === undefined) return problem ?? <Loading />;
   return (
     <>
       {problem}

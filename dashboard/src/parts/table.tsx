@@ -18,9 +18,11 @@ interface TableProps<Row> {
   readonly columns: readonly Column<Row>[];
   readonly rows: readonly Row[];
   readonly keyOf: (row: Row) => string;
+  /** Only so many rows are shown, the first in the chosen order. */
+  readonly rowsMax?: number;
 }
 
-export function Table<Row>({ label, columns, rows, keyOf }: TableProps<Row>) {
+export function Table<Row>({ label, columns, rows, keyOf, rowsMax = rows.length }: TableProps<Row>) {
   const [order, setOrder] = useState<{ readonly title: string; readonly isDown: boolean }>();
   const sortBy = columns.find(({ title }) => title === order?.title)?.sortBy;
   const sorted = sortBy === undefined ? rows : rows.toSorted((a, b) => compare(sortBy(a), sortBy(b)));
@@ -44,14 +46,14 @@ export function Table<Row>({ label, columns, rows, keyOf }: TableProps<Row>) {
                     {column.title}
                   </button>
                 ) : (
-                  column.title
+                  column.title || <span class="unseen">Actions</span>
                 )}
               </th>
             ))}
           </tr>
         </thead>
         <tbody>
-          {(order?.isDown ? sorted.toReversed() : sorted).map((row) => (
+          {(order?.isDown ? sorted.toReversed() : sorted).slice(0, rowsMax).map((row) => (
             <tr key={keyOf(row)}>
               {columns.map(({ title, cell, isNumber }) => (
                 <td key={title} data-title={title} class={isNumber ? "number" : undefined}>
@@ -62,6 +64,9 @@ export function Table<Row>({ label, columns, rows, keyOf }: TableProps<Row>) {
           ))}
         </tbody>
       </table>
+      {rows.length > rowsMax && (
+        <p class="quiet rows-left">{(rows.length - rowsMax).toLocaleString("en")} more</p>
+      )}
     </div>
   );
 }

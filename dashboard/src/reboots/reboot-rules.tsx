@@ -10,7 +10,7 @@ import { readIdentity } from "../../../src/extensions/reboots/rules/identity.js"
 import { Question } from "../parts/dialog.js";
 import { DialogButton } from "../parts/dialog-button.js";
 import { Notice } from "../parts/states.js";
-import { setGroup } from "./reboots-data.js";
+import { addGroup, changeGroup } from "./reboots-data.js";
 
 const minuteMs = 60_000;
 
@@ -31,7 +31,7 @@ function Rules({ settings, onChange }: RulesProps) {
       <NumberField
         label="Pause after a machine came back, in minutes"
         value={settings.pauseMs / minuteMs}
-        onChange={(minutes) => onChange({ ...settings, pauseMs: minutes * minuteMs })}
+        onChange={(minutes) => onChange({ ...settings, pauseMs: Math.round(minutes * minuteMs) })}
       />
       <label class="field">
         Only at these times, one in a line (empty: any time)
@@ -54,7 +54,7 @@ function Rules({ settings, onChange }: RulesProps) {
       <NumberField
         label="Time until a machine is overdue, in minutes"
         value={settings.overdueMs / minuteMs}
-        onChange={(minutes) => onChange({ ...settings, overdueMs: minutes * minuteMs })}
+        onChange={(minutes) => onChange({ ...settings, overdueMs: Math.round(minutes * minuteMs) })}
       />
       <label class="row">
         <input
@@ -78,14 +78,16 @@ function NumberField({
   readonly value: number;
   readonly onChange: (value: number) => void;
 }) {
+  // The field keeps what is typed, also if it is empty or ends in a point.
+  const [first] = useState(value);
   return (
     <label class="field">
       {label}
       <input
         type="number"
         min="0"
-        value={value}
-        onInput={({ currentTarget }) => onChange(currentTarget.valueAsNumber || 0)}
+        defaultValue={first}
+        onInput={({ currentTarget }) => onChange(currentTarget.valueAsNumber)}
       />
     </label>
   );
@@ -102,7 +104,8 @@ export function GroupRules(props: Omit<FormProps, "onClose"> & { readonly group:
   );
 }
 
-function RulesForm({ group, onChanged, onClose }: FormProps & { readonly group: Group }) {
+function RulesForm({ group: polled, onChanged, onClose }: FormProps & { readonly group: Group }) {
+  const [group] = useState(polled);
   const current = { ...group.settings, slots: group.semaphore.slots };
   const [settings, setSettings] = useState<GroupSettings>(current);
   return (
@@ -111,7 +114,7 @@ function RulesForm({ group, onChanged, onClose }: FormProps & { readonly group: 
       action="Save"
       isHarmless
       isBlocked={settingsProblem(settings) !== undefined}
-      run={() => setGroup(group.name, settings).then(onChanged)}
+      run={() => changeGroup(group, settings).then(onChanged)}
       onClose={onClose}
     >
       <Rules settings={settings} onChange={setSettings} />
@@ -137,7 +140,7 @@ function NewGroupForm({ onChanged, onClose }: FormProps) {
       action="Add"
       isHarmless
       isBlocked={"kind" in checked || settingsProblem(settings) !== undefined}
-      run={() => setGroup(name, settings).then(onChanged)}
+      run={() => addGroup(name, settings).then(onChanged)}
       onClose={onClose}
     >
       <div class="form">

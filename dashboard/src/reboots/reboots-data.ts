@@ -13,10 +13,9 @@ import { machinesPrefix } from "../../../src/extensions/reboots/rules/quorum.js"
 import { airlockFolder, airlockPrefix } from "../../../src/extensions/reboots/rules/semaphore.js";
 import { returnSlot, type SlotContext } from "../../../src/extensions/reboots/rules/slots.js";
 import { type MachineStatus, machinesOf } from "../../../src/extensions/reboots/rules/status.js";
-import { prefixEnd, readableText, toBase64, utf8 } from "../api/bytes.js";
+import { prefixEnd, readableText, utf8 } from "../api/bytes.js";
 import { loadCluster } from "../api/cluster.js";
-import { call } from "../api/gateway.js";
-import { range, remove } from "../api/store.js";
+import { range, remove, writeIfSame } from "../api/store.js";
 import { nameOf, votersOf } from "../members/member-text.js";
 
 export interface GroupView {
@@ -40,22 +39,14 @@ const store: RebootStore = {
       modRevision: Number(pair.modRevision),
     }));
   },
-  async commit({ unchanged, writes }) {
-    const { succeeded = false } = await call<{ succeeded?: boolean }>("kv/txn", {
-      compare: unchanged.map(({ key, modRevision }) => ({
-        key: toBase64(utf8(key)),
-        target: "MOD",
-        result: "EQUAL",
-        mod_revision: modRevision,
+  commit: ({ unchanged, writes }) =>
+    writeIfSame(
+      unchanged.map(({ key, modRevision }) => ({ key: utf8(key), modRevision: String(modRevision) })),
+      writes.map(({ key, value }) => ({
+        key: utf8(key),
+        value: value === undefined ? undefined : utf8(value),
       })),
-      success: writes.map(({ key, value }) =>
-        value === undefined
-          ? { requestDeleteRange: { key: toBase64(utf8(key)) } }
-          : { requestPut: { key: toBase64(utf8(key)), value: toBase64(utf8(value)) } },
-      ),
-    });
-    return succeeded;
-  },
+    ),
 };
 
 /** Errors: GatewayError. */
@@ -93,10 +84,23 @@ export async function freeSlot(name: string, machine: string): Promise<void> {
   });
 }
 
-/** Creates the group if there is none. Errors: ConflictError, GatewayError. */
-export async function setGroup(name: string, settings: GroupSettings): Promise<void> {
+/** Errors: Error if the group exists; ConflictError, GatewayError. */
+export async function addGroup(name: string, settings: GroupSettings): Promise<void> {
   await changeStore(store, airlockPrefix, (pairs) => {
-    const group = readGroup(name, pairs, undefined) ?? readGroup(name, pairs, settings.slots ?? 1)!;
+    const group = readGroup(name, pairs, settings.slots ?? 1)!;
+    if (group.storedSlots !== undefined)
+      throw new Error(`The group ${name} exists. Change it with "Rules…".`);
+    return { change: changeSettings(group, settings, pairs, Date.now()) };
+  });
+}
+
+/** Replaces the rules of `shown`. Errors: Error if it has changed since it was loaded; ConflictError, GatewayError. */
+export async function changeGroup(shown: Group, settings: GroupSettings): Promise<void> {
+  const rulesOf = (group: Group): string => JSON.stringify([group.settings, group.storedSlots]);
+  await changeStore(store, airlockPrefix, (pairs) => {
+    const group = readGroup(shown.name, pairs, undefined);
+    if (group === undefined || rulesOf(group) !== rulesOf(shown))
+      throw new Error("Somebody has changed or deleted this group meanwhile. Close this dialog to see it.");
     return { change: changeSettings(group, settings, pairs, Date.now()) };
   });
 }
@@ -105,7 +109,8 @@ export async function setGroup(name: string, settings: GroupSettings): Promise<v
 export async function removeGroup(name: string): Promise<void> {
   await changeStore(store, airlockPrefix, (pairs) => {
     const group = readGroup(name, pairs, undefined);
-    if (group !== undefined && group.semaphore.holders.length > 0) throw new Error("machines hold slots");
+    if (group !== undefined && group.semaphore.holders.length > 0)
+      throw new Error("Machines hold slots of this group.");
     return { change: group && deleteGroup(group) };
   });
   await remove(utf8(airlockFolder(name)), { prefix: true });

@@ -1,8 +1,12 @@
 /** Machines that reboot one after the other, in groups. */
 
 import { durationText } from "../../../src/base/text/quantities.js";
+import { airlockPrefix } from "../../../src/extensions/reboots/rules/semaphore.js";
+import { prefixEnd, utf8 } from "../api/bytes.js";
 import { usePolled } from "../api/polled.js";
+import { useRights } from "../api/rights.js";
 import { AskFirst } from "../parts/dialog.js";
+import { NotAllowed } from "../parts/not-allowed.js";
 import { Card, Page } from "../parts/page.js";
 import { Badge, Empty, Loaded, Notice } from "../parts/states.js";
 import { Table } from "../parts/table.js";
@@ -19,7 +23,10 @@ interface GroupProps extends GroupView {
   readonly onChanged: () => void;
 }
 
-export function Reboots({ readOnly }: PanelProps) {
+export function Reboots(props: PanelProps) {
+  const allGroups = [utf8(airlockPrefix), prefixEnd(utf8(airlockPrefix))] as const;
+  const { mayRead, mayWrite } = useRights();
+  const readOnly = props.readOnly || !mayRead(...allGroups) || !mayWrite(...allGroups);
   const reboots = usePolled(loadReboots, intervalMs);
   return (
     <Page
@@ -27,9 +34,12 @@ export function Reboots({ readOnly }: PanelProps) {
       about="Machines ask here before they reboot, so that only a few are away at once."
       actions={!readOnly && <NewGroup onChanged={reboots.refresh} />}
     >
-      <Loaded from={reboots}>
+      <Loaded from={reboots} denied={`Only users who may read ${airlockPrefix} may see the groups.`}>
         {({ groups, problems }) => (
           <>
+            {readOnly && !props.readOnly && (
+              <NotAllowed>Only users who may write {airlockPrefix} may change the groups.</NotAllowed>
+            )}
             {problems.map((problem) => (
               <Notice key={problem} kind="bad">
                 {problem}

@@ -4,6 +4,7 @@ import { LoggedIn, RequireLogIn } from "./log-in.js";
 import { Navigation } from "./navigation.js";
 import { panelAt, panelOfLetter } from "./panels.js";
 import { Shortcuts } from "./shortcuts.js";
+import { SilentMember } from "./silent-member.js";
 
 export function App({ readOnly }: { readonly readOnly: boolean }) {
   const [panel, setPanel] = useState(() => panelAt(location.hash));
@@ -46,6 +47,7 @@ export function App({ readOnly }: { readonly readOnly: boolean }) {
       </header>
       <Navigation current={panel} onShortcuts={() => setShowsShortcuts(true)} />
       <main ref={main}>
+        <SilentMember />
         <RequireLogIn>
           <Content key={panel.id} readOnly={readOnly} />
         </RequireLogIn>

@@ -22,7 +22,7 @@ export function Shortcuts({ onClose }: { readonly onClose: () => void }) {
         ))}
       </dl>
       <div class="answers">
-        <button type="button" autofocus onClick={onClose}>
+        <button type="button" onClick={onClose}>
           Close
         </button>
       </div>

@@ -52,7 +52,8 @@ export function dashboardEndpoints(
   for (const [path, content] of [
     [
       "/dashboard/settings",
-      (request: HttpRequest) => JSON.stringify({ readOnly, ...loginOf(request, member) }),
+      (request: HttpRequest) =>
+        JSON.stringify({ readOnly, ...membersOf(member), ...loginOf(request, member) }),
     ],
     ["/dashboard/load", (_: HttpRequest, query: URLSearchParams) => load(Number(query.get("after")) || 0)],
   ] as const)
@@ -62,6 +63,15 @@ export function dashboardEndpoints(
       respond(response, 200, "application/json", content(request, query));
     });
   return endpoints;
+}
+
+/** The page continues at another voter if this member falls silent. Its policy has these URLs too, and the metrics have the id. */
+function membersOf({ memberId, cluster }: Member) {
+  const others = cluster.members().filter(({ id, isLearner }) => id !== memberId && !isLearner);
+  return {
+    memberId: String(memberId),
+    otherUrls: others.flatMap(({ clientUrls }) => clientUrls.filter(isWebOrigin)),
+  };
 }
 
 /** A page cannot see which certificate its browser has shown. */
@@ -75,12 +85,13 @@ function loginOf({ socket, certificateName: name }: HttpRequest, { access: { aut
 /** The page may talk to the members of this cluster and to nobody else, and no other page may show it in a frame. */
 function protect(response: HttpResponse, member: Member): void {
   const members = member.cluster.members().flatMap(({ clientUrls }) => clientUrls.filter(isWebOrigin));
+  const sockets = members.map((url) => url.replace("http", "ws"));
   const policy = [
     "default-src 'none'",
     "script-src 'self'",
     "style-src 'self'",
     "img-src 'self' data:",
-    `connect-src 'self' ${members.join(" ")}`,
+    `connect-src 'self' ${[...members, ...sockets].join(" ")}`,
     "base-uri 'none'",
     "form-action 'none'",
     "frame-ancestors 'none'",

@@ -1,0 +1,85 @@
+/**
+ * Chooses the member that gets the page's calls: the one that served the page, or another one while that is silent. A frozen member
+ * keeps its connections open, so only a probe with a short deadline finds it.
+ */
+import { pause } from "../../../src/base/timers.js";
+import { Observed } from "./observed.js";
+import { answerMsMax, fetchFromMember, meetMembers } from "./other-members.js";
+import { refreshSettings, settings } from "./settings.js";
+
+interface Connection {
+  /** The URL of the member that gets the calls; empty for the serving member. */
+  readonly endpoint: string;
+  /** The id of the serving member while it does not answer. */
+  readonly silentId?: string;
+  /** True if no member answers. */
+  readonly isCutOff?: true;
+}
+
+const probeIntervalMs = 1_000;
+
+export const connection = new Observed<Connection>({ endpoint: "" });
+
+let abandoned = new AbortController();
+let heardAtMs = 0;
+
+/** Aborts when the page gives up the present endpoint, because it is silent and another member answers. */
+export function endpointSignal(): AbortSignal {
+  return abandoned.signal;
+}
+
+/** Any answer shows that the serving member runs: the probe may only be queued behind other calls. */
+export function noteAnswer(endpoint: string): void {
+  if (endpoint === "") heardAtMs = performance.now();
+}
+
+/** Resolves when the serving member has answered once, and then probes it for as long as the page is open. */
+export async function connect(): Promise<void> {
+  while (!(await refreshSettings())) await pause(probeIntervalMs);
+  void (async () => {
+    for (;;) {
+      // The worker's file can be loaded only while the serving member answers.
+      if (connection.value.silentId === undefined) meetMembers(settings().otherUrls);
+      await pause(probeIntervalMs);
+      await untilVisible();
+      await probe();
+    }
+  })();
+}
+
+/** A hidden tab asks nothing. */
+export async function untilVisible(): Promise<void> {
+  if (document.hidden)
+    await new Promise((resolve) => document.addEventListener("visibilitychange", resolve, { once: true }));
+}
+
+async function probe(): Promise<void> {
+  const startedMs = performance.now();
+  if ((await refreshSettings()) || heardAtMs > startedMs) {
+    connection.set({ endpoint: "" });
+    return;
+  }
+  const { memberId: silentId, otherUrls } = settings();
+  const { endpoint: present } = connection.value;
+  const endpoint =
+    (await firstToAnswer(otherUrls.filter((url) => url === present))) ??
+    (await firstToAnswer(otherUrls.filter((url) => url !== present)));
+  if (endpoint === undefined) {
+    connection.set({ endpoint: present, silentId, isCutOff: true });
+    return;
+  }
+  connection.set({ endpoint, silentId });
+  if (endpoint === present) return;
+  const old = abandoned;
+  abandoned = new AbortController();
+  old.abort();
+}
+
+function firstToAnswer(endpoints: readonly string[]): Promise<string | undefined> {
+  const asked = endpoints.map(async (endpoint) => {
+    const { ok } = await fetchFromMember(endpoint, "/version", {}, AbortSignal.timeout(answerMsMax));
+    if (!ok) throw new Error("refused");
+    return endpoint;
+  });
+  return Promise.any(asked).catch(() => undefined);
+}

@@ -1,0 +1,88 @@
+/** What the user who has logged in may do. Pages use it to leave out what cannot work; the cluster still checks each call. */
+import { createContext } from "preact";
+import { useContext } from "preact/hooks";
+import { rangeOf } from "../../../src/base/collections/key-interval.js";
+import { fullGrants, grantsOfRoles } from "../../../src/core/auth/grants.js";
+import type { Role } from "../../../src/core/auth/records.js";
+import { Permission_Type } from "../../../src/gen/auth.js";
+import { rpc } from "./gateway.js";
+import { usePolled } from "./polled.js";
+
+interface OwnPermission {
+  readonly key: Uint8Array;
+  /** The end of the range; empty for a single key. */
+  readonly end: Uint8Array;
+  readonly mayRead: boolean;
+  readonly mayWrite: boolean;
+}
+
+export interface Rights {
+  /** Undefined while authentication is off. */
+  readonly user: string | undefined;
+  /** True with the role root, and while authentication is off. */
+  readonly isAdmin: boolean;
+  /** The permissions of the user's roles; empty for an admin. */
+  readonly permissions: readonly OwnPermission[];
+  /** `end` is that of a range, as in a request. */
+  mayRead(key: Uint8Array, end?: Uint8Array): boolean;
+  mayWrite(key: Uint8Array, end?: Uint8Array): boolean;
+  /** Loads them again, after a change of users or roles. */
+  refresh(): void;
+}
+
+/** Each of these calls is an entry of the Raft log. */
+const intervalMs = 30_000;
+/** The first page waits for the roles, and they need a quorum. */
+const timeoutMs = 3_000;
+
+export const RightsContext = createContext(rightsOf(undefined, "all", () => {}));
+
+export function useRights(): Rights {
+  return useContext(RightsContext);
+}
+
+/** Returns undefined until the first attempt has ended. While the roles cannot be read, pages offer everything. */
+export function useLoadedRights(user: string | undefined): Rights | undefined {
+  const { value, error, refresh } = usePolled(
+    async (signal) => (user === undefined ? "all" : loadRoles(user, signal)),
+    intervalMs,
+  );
+  const isLoading = user !== undefined && value === undefined && error === undefined;
+  return isLoading ? undefined : rightsOf(user, value ?? "all", refresh);
+}
+
+/** Users may look at themselves and at their roles. */
+async function loadRoles(user: string, signal: AbortSignal): Promise<readonly Role[] | "all"> {
+  const options = { signal, timeoutMs };
+  const { roles } = await rpc("auth/user/get", { name: user }, options);
+  if (roles.includes("root")) return "all";
+  return Promise.all(
+    roles.map(async (name) => ({
+      name,
+      permissions: (await rpc("auth/role/get", { role: name }, options)).perm,
+    })),
+  );
+}
+
+function rightsOf(user: string | undefined, roles: readonly Role[] | "all", refresh: () => void): Rights {
+  const isAdmin = roles === "all";
+  const grants = isAdmin ? fullGrants : grantsOfRoles(roles);
+  // An empty key stands for the first one.
+  const range = (key: Uint8Array, rangeEnd: Uint8Array = new Uint8Array()) =>
+    rangeOf({ key: key.length === 0 ? Uint8Array.of(0) : key, rangeEnd });
+  return {
+    user,
+    isAdmin,
+    permissions: (isAdmin ? [] : roles)
+      .flatMap(({ permissions }) => permissions)
+      .map(({ key, rangeEnd, permType }) => ({
+        key,
+        end: rangeEnd,
+        mayRead: permType !== Permission_Type.WRITE,
+        mayWrite: permType !== Permission_Type.READ,
+      })),
+    mayRead: (key, end) => grants.mayRead(range(key, end)),
+    mayWrite: (key, end) => grants.mayWrite(range(key, end)),
+    refresh,
+  };
+}
