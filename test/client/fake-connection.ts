@@ -82,6 +82,10 @@ export class FakeConnection<Request, Response> implements Connection {
 
   async logIn(): Promise<void> {}
 
+  openEndpoints(): readonly string[] {
+    return [];
+  }
+
   onMove(listener: () => void): () => void {
     this.movers.add(listener);
     return () => this.movers.delete(listener);

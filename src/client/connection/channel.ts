@@ -44,6 +44,10 @@ export class ChannelSet {
     this.current = this.home;
   }
 
+  get isClosed(): boolean {
+    return this.closing.signal.aborted;
+  }
+
   get size(): number {
     return this.channels.length;
   }

@@ -50,6 +50,8 @@ export interface Connection {
   logIn(): Promise<void>;
   /** Calls `listener` when long-lived streams should move to the endpoint that is current now. The returned function ends that. */
   onMove(listener: () => void): () => void;
+  /** The endpoints to which a call may go now. None after `close`. */
+  openEndpoints(): readonly string[];
   close(): Promise<void>;
 }
 

@@ -185,6 +185,10 @@ export class GrpcConnection implements Connection {
     return () => this.moveListeners.delete(listener);
   }
 
+  openEndpoints(): readonly string[] {
+    return this.channels.isClosed ? [] : this.channels.inOrder().map(({ endpoint }) => endpoint.name);
+  }
+
   async close(): Promise<void> {
     this.home.stop();
     this.silence.stop();

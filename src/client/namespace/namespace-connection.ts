@@ -88,6 +88,10 @@ export class NamespaceConnection implements Connection {
     return this.parent.onMove(listener);
   }
 
+  openEndpoints(): readonly string[] {
+    return this.closing.signal.aborted ? [] : this.parent.openEndpoints();
+  }
+
   /** Ends the calls and streams of this namespace and of those inside it. The parent stays open. */
   async close(): Promise<void> {
     this.closing.abort(new ClosedError());

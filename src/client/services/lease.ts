@@ -23,6 +23,7 @@ import {
   LeaseLostError,
   type LeaseOwner,
 } from "./kept-lease.js";
+import { type KeptLeaseMessage, keptLeasesChannel } from "./kept-leases-channel.js";
 
 const grantMethod = clientMethod(LeaseDefinition, "leaseGrant", "write", namedLease);
 const revokeMethod = clientMethod(LeaseDefinition, "leaseRevoke", "write");
@@ -113,7 +114,7 @@ class LeaseKeeper implements LeaseOwner {
   private restartTimer: Timer | undefined;
 
   constructor(
-    connection: Connection,
+    private readonly connection: Connection,
     readonly revoke: LeaseOwner["revoke"],
   ) {
     this.stream = new ReconnectingStream(connection, keepAliveMethod, {
@@ -134,6 +135,8 @@ class LeaseKeeper implements LeaseOwner {
     const lease = new KeptLease(id, known, options, this);
     if (lease.lost.aborted) return lease;
     this.leases.set(id, lease);
+    const endpoints = () => this.connection.openEndpoints();
+    keptLeasesChannel.publish({ lease, endpoints } satisfies KeptLeaseMessage);
     this.stream.start();
     return lease;
   }

@@ -133,6 +133,10 @@ export class SimulatedConnection implements Connection {
 
   async logIn(): Promise<void> {}
 
+  openEndpoints(): readonly string[] {
+    return this.endpoints;
+  }
+
   onMove(): () => void {
     return () => {};
   }
