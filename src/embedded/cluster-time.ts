@@ -108,7 +108,7 @@ export class VirtualClock implements Clock {
 
 /** The clock of one member of a test cluster. While the member is paused, none of its timers fires. */
 export class MemberClock implements Clock {
-  private paused = false;
+  isPaused = false;
   /** The timers that became due during the pause. */
   private readonly late = new Set<() => void>();
 
@@ -131,12 +131,12 @@ export class MemberClock implements Clock {
   }
 
   pause(): void {
-    this.paused = true;
+    this.isPaused = true;
   }
 
   /** Fires once what was due meanwhile. */
   resume(): void {
-    this.paused = false;
+    this.isPaused = false;
     const late = [...this.late];
     this.late.clear();
     for (const fire of late) fire();
@@ -144,7 +144,7 @@ export class MemberClock implements Clock {
 
   private withPauses(fire: () => void, start: (due: () => void) => () => void): () => void {
     const cancel = start(() => {
-      if (this.paused) this.late.add(fire);
+      if (this.isPaused) this.late.add(fire);
       else fire();
     });
     return () => {

@@ -3,6 +3,7 @@ import { createServer, type Server } from "node:net";
 import { join } from "node:path";
 import { silentLogger } from "../base/logger.js";
 import { connect, type QuorateClient } from "../client/index.js";
+import type { Member } from "../member/contract.js";
 import { embedMember, emptyStore, type RunningServer } from "../server/embed.js";
 import { ClusterLinks } from "./cluster-links.js";
 import { ClusterTime, MemberClock } from "./cluster-time.js";
@@ -12,6 +13,7 @@ import { requireNode } from "./require-node.js";
 import type { ServerFlags } from "./server-flags.js";
 import { makeTemporaryDirectory, removeTemporaryDirectory } from "./temporary-directory.js";
 import type { TestClientOptions } from "./test-server.js";
+import { renewKeptLeases } from "./virtual-renewals.js";
 
 export interface TestClusterOptions {
   /** Default: 3. */
@@ -43,6 +45,8 @@ export interface TestMember {
 
 export interface TestCluster extends AsyncDisposable {
   readonly members: readonly TestMember[];
+  /** Those of all members, for any client of etcd. */
+  readonly endpoints: readonly string[];
   /** The member that leads, or undefined during an election. */
   readonly leader: TestMember | undefined;
   /** A client of all members. It is closed with the cluster, if not before. */
@@ -54,7 +58,10 @@ export interface TestCluster extends AsyncDisposable {
   partition(...groups: readonly (readonly TestMember[])[]): void;
   /** Ends the partition. */
   heal(): void;
-  /** Moves a virtual clock: leases end, members elect a leader. Resolves when all consequences have happened. */
+  /**
+   * Moves a virtual clock: leases end, members elect a leader. Resolves when all consequences have happened. A lease that a client of this
+   * package keeps alive is renewed meanwhile, while one of its endpoints is a member that reaches the leader.
+   */
   advance(time: { readonly seconds?: number; readonly milliseconds?: number }): Promise<void>;
   /** Works like `TestServer.reset`. A majority of the members must run. */
   reset(): Promise<void>;
@@ -78,12 +85,15 @@ class EmbeddedCluster implements TestCluster {
   readonly directory = makeTemporaryDirectory();
   private readonly clients = new Set<QuorateClient>();
   private stopping: Promise<void> | undefined;
+  private readonly stopRenewals: (() => void) | undefined;
 
   constructor(
     clock: "real" | "virtual",
     readonly flags: ServerFlags,
   ) {
     this.time = new ClusterTime(clock, () => this.members.flatMap(({ server }) => server ?? []));
+    if (clock === "virtual")
+      this.stopRenewals = renewKeptLeases(this.time.clock, (endpoints) => this.membersAt(endpoints));
   }
 
   async start(count: number): Promise<this> {
@@ -105,15 +115,16 @@ class EmbeddedCluster implements TestCluster {
     return this;
   }
 
+  get endpoints(): readonly string[] {
+    return this.members.map(({ endpoint }) => endpoint);
+  }
+
   get leader(): TestMember | undefined {
     return this.members.find((member) => member.isLeader);
   }
 
   client(options: TestClientOptions = {}): QuorateClient {
-    return this.connect(
-      this.members.map(({ endpoint }) => endpoint),
-      options,
-    );
+    return this.connect(this.endpoints, options);
   }
 
   connect(endpoints: readonly string[], options: TestClientOptions): QuorateClient {
@@ -155,11 +166,24 @@ class EmbeddedCluster implements TestCluster {
     return own.plan.peerUrl;
   }
 
+  /** A client may write an endpoint without its scheme, or with "localhost". */
+  private membersAt(endpoints: readonly string[]): readonly Member[] {
+    const ports = endpoints.map(portOf);
+    return this.members
+      .filter(({ endpoint, isPaused }) => !isPaused && ports.includes(portOf(endpoint)))
+      .flatMap(({ server }) => server?.member ?? []);
+  }
+
   private async close(): Promise<void> {
+    this.stopRenewals?.();
     await Promise.all([...this.clients].map((client) => client.close()));
     await Promise.all(this.members.map((member) => member.kill()));
     removeTemporaryDirectory(this.directory);
   }
+}
+
+function portOf(endpoint: string): string | undefined {
+  return /:(\d+)\/?$/.exec(endpoint)?.[1];
 }
 
 interface MemberPlan {
@@ -190,6 +214,10 @@ class EmbeddedMember implements TestMember {
 
   get isRunning(): boolean {
     return this.server !== undefined;
+  }
+
+  get isPaused(): boolean {
+    return this.clock.isPaused;
   }
 
   get isLeader(): boolean {
