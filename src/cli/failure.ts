@@ -109,3 +109,9 @@ export function failureText(error: unknown): string {
   if (error instanceof QuorateClientError) return clientErrorText(error);
   return error instanceof Error ? error.message : String(error);
 }
+
+/** True if the caller has no login, or lacks the right. etcd answers a call without a user's name with InvalidArgument. */
+export function isDenial(error: unknown): boolean {
+  const codes = [GrpcCode.PermissionDenied, GrpcCode.Unauthenticated, GrpcCode.InvalidArgument];
+  return codes.some((code) => isClientError(error, code));
+}

@@ -1,4 +1,5 @@
 /** The keys of a watch, for people. */
+import { equalBytes, prefixEnd } from "../bytes.js";
 import { bytesAsText } from "./printed-text.js";
 
 /** "key a", "prefix a/", "keys from a", "keys from a to b" or "all keys". */
@@ -12,9 +13,7 @@ export function rangeText({
   const first = bytesAsText(key);
   if (rangeEnd.length === 0) return `key ${first}`;
   if (isZeroByte(rangeEnd)) return isZeroByte(key) ? "all keys" : `keys from ${first}`;
-  const last = key.length - 1;
-  const isPrefix =
-    rangeEnd.length === key.length && key.every((byte, at) => rangeEnd[at] === (at < last ? byte : byte + 1));
+  const isPrefix = equalBytes(rangeEnd, prefixEnd(key));
   return isPrefix ? `prefix ${first}` : `keys from ${first} to ${bytesAsText(rangeEnd)}`;
 }
 

@@ -1,17 +1,17 @@
 /** Who made a revision. A member logs only the calls that it served, so this asks the audit logs of all members. */
 import type { KeySpan } from "../../base/collections/key-interval.js";
+import { GrpcCode, isClientError } from "../../client/errors.js";
 import type { AuditLine } from "../../extensions/audit/line.js";
+import { isDenial } from "../failure.js";
+import { askMember, historyAnswerMs, type ListedMember, membersOf } from "../members.js";
 import type { Session } from "../session.js";
 
-/** A member that is down must not hold up the history for long. */
-const answerMsUsual = 2_000;
 /** The most answers of a member for one question. Each has up to 1,000 lines. */
 const pagesMax = 100;
 
 /** A member's log, as far as it was read from its end. */
 interface Log {
-  readonly name: string;
-  readonly endpoints: readonly string[];
+  readonly member: ListedMember;
   /** Where the search continues; undefined after its end. */
   next: string | undefined;
   /** The lowest revision that was read. */
@@ -20,30 +20,27 @@ interface Log {
 }
 
 export class Authors {
-  /** The members whose log could not be read. */
-  readonly unread: string[] = [];
-
   private constructor(
     private readonly session: Session,
     private readonly span: KeySpan | undefined,
     private readonly logs: readonly Log[],
+    /** The members whose log could not be read. */
+    readonly unread: string[],
   ) {}
 
   /** It finds nothing for a user other than root, at etcd, and at a member without an audit log. `span` makes the search shorter. */
   static async open(session: Session, span: KeySpan | undefined): Promise<Authors> {
-    const client = session.client();
     try {
-      const { hasLog, header } = await client.records.searchAudit({ limit: 1n, all: true });
-      const { members } = hasLog ? await client.cluster.memberList() : { members: [] };
+      const { hasLog } = await session.client().records.searchAudit({ limit: 1n, all: true });
+      const members = hasLog ? await membersOf(session) : [];
       const logs = members
-        .filter(({ clientURLs }) => clientURLs.length > 0)
-        .map(({ ID, name, clientURLs }) => {
-          const endpoints = ID === header!.memberId ? session.endpoints : clientURLs;
-          return { name, endpoints, next: "", lowest: Infinity, lines: [] };
-        });
-      return new Authors(session, span, logs);
-    } catch {
-      return new Authors(session, span, []);
+        .filter(({ endpoints }) => endpoints.length > 0)
+        .map((member) => ({ member, next: "", lowest: Infinity, lines: [] }));
+      const isBehindProxy = members.some(({ identity }) => identity === undefined);
+      return new Authors(session, span, logs, isBehindProxy ? ["the members that the proxy hides"] : []);
+    } catch (error) {
+      const hasNone = isDenial(error) || isClientError(error, GrpcCode.Unimplemented);
+      return new Authors(session, span, [], hasNone ? [] : ["the members"]);
     }
   }
 
@@ -69,18 +66,19 @@ export class Authors {
       if (log.next === undefined || log.lowest < oldest) return found;
       if (pages < pagesMax && (await this.readPage(log))) continue;
       log.next = undefined;
-      this.unread.push(log.name);
+      this.unread.push(log.member.name);
       return found;
     }
   }
 
   /** False if the member does not answer. */
   private async readPage(log: Log): Promise<boolean> {
-    const timeoutMs = this.session.answerMs(answerMsUsual);
-    const { records } = this.session.client(log.endpoints);
-    const page = await records
-      .searchAudit({ ...this.span, from: log.next! }, { timeoutMs })
-      .catch(() => undefined);
+    const page = await askMember(
+      this.session,
+      log.member,
+      ({ records }, options) => records.searchAudit({ ...this.span, from: log.next! }, options),
+      historyAnswerMs,
+    ).catch(() => undefined);
     if (page === undefined) return false;
     log.lines = page.lines
       .map((text) => JSON.parse(text) as AuditLine)

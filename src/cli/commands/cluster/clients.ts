@@ -8,12 +8,13 @@ import { escapeControls } from "../../../base/text/printed-text.js";
 import { durationText, timestampText } from "../../../base/text/quantities.js";
 import { rangeText } from "../../../base/text/range-text.js";
 import { GrpcCode, isClientError } from "../../../client/errors.js";
-import type { ConnectedClient, Member } from "../../../client/index.js";
+import type { ConnectedClient } from "../../../client/index.js";
 import { lagText } from "../../../diagnosis/watcher-problems.js";
 import { hostOf } from "../../../loop/client.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../../command.js";
-import { badArguments, CliExit, cliError, ExitCode, failureText, onlyArgument } from "../../failure.js";
-import { askMembers, memberName, membersOf } from "../../members.js";
+import { badArguments, CliExit, cliError, ExitCode, failureText, isDenial, onlyArgument } from "../../failure.js";
+import { askMembers, type ListedMember, membersOf } from "../../members.js";
+import type { Session } from "../../session.js";
 
 type Row = ReturnType<typeof rowOf>;
 type Order = (a: Row, b: Row) => number;
@@ -49,9 +50,9 @@ leases last until they expire.`,
     const named = parseClientId(id);
     if (named === undefined) throw badArguments(`${JSON.stringify(id)} is not an ID from quorate clients`);
     const session = await open();
-    const member = (await membersOf(session)).find(({ ID }) => ID === named.member);
+    const member = (await namedMembers(session)).find(({ identity }) => identity?.memberId === named.member);
     if (member === undefined) throw cliError(`this cluster has no member ${hexId(named.member)}`);
-    const response = await session.client(member.clientURLs).clients.close(id);
+    const response = await session.client(member.endpoints).clients.close(id);
     session.printer.print({ kind: "done", text: `Connection ${id} closed`, response });
   },
 };
@@ -81,7 +82,7 @@ $ quorate clients --sort calls --limit 10`,
     const limit = Number(flags.int("limit"));
     if (limit < 0) throw badArguments("--limit must not be negative");
     const session = await open();
-    const members = chosenMembers(await membersOf(session), flags);
+    const members = chosenMembers(await namedMembers(session), flags);
     const { answers, failures } = await askMembers(session, members, (client, options) =>
       client.clients.list(options),
     );
@@ -93,7 +94,7 @@ $ quorate clients --sort calls --limit 10`,
       .sort(order)
       .slice(0, limit || undefined);
     const missing = failures.map(({ member, error }) => ({
-      member: memberName(member),
+      member: member.name,
       reason: reasonOf(error),
     }));
     // Formatting thousands of cells takes longer than their JSON.
@@ -105,10 +106,16 @@ $ quorate clients --sort calls --limit 10`,
   },
 };
 
-function chosenMembers(members: readonly Member[], flags: FlagValues): readonly Member[] {
+async function namedMembers(session: Session): Promise<readonly ListedMember[]> {
+  const members = await membersOf(session);
+  if (members.every(({ identity }) => identity !== undefined)) return members;
+  throw cliError("this endpoint is a proxy, which hides the members: give a member's URL in --endpoints");
+}
+
+function chosenMembers(members: readonly ListedMember[], flags: FlagValues): readonly ListedMember[] {
   if (!flags.isGiven("member")) return members;
   const wanted = flags.text("member");
-  const chosen = members.filter(({ name, ID }) => wanted === name || wanted === hexId(ID));
+  const chosen = members.filter(({ name, identity }) => wanted === name || wanted === hexId(identity!.memberId));
   if (chosen.length === 0) throw badArguments(`no member has the name or ID ${JSON.stringify(wanted)}`);
   return chosen;
 }
@@ -124,22 +131,17 @@ function filterOf(flags: FlagValues): (row: Row) => boolean {
     (from === undefined || from === address || [from, `[${from}]`].includes(hostOf({ peer: address })));
 }
 
-function isDenial(error: unknown): boolean {
-  const codes = [GrpcCode.PermissionDenied, GrpcCode.Unauthenticated, GrpcCode.InvalidArgument];
-  return codes.some((code) => isClientError(error, code));
-}
-
 function reasonOf(error: unknown): string {
   return isClientError(error, GrpcCode.Unimplemented)
     ? "it runs etcd, or a release of quorate that cannot list them"
     : failureText(error);
 }
 
-function rowOf(client: ConnectedClient, member: Member) {
+function rowOf(client: ConnectedClient, member: ListedMember) {
   const { certificate, slowestWatch: watch } = client;
   return {
     id: client.id,
-    member: memberName(member),
+    member: member.name,
     address: client.address,
     protocol: client.protocol,
     user: client.user,
