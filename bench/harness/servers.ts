@@ -162,7 +162,7 @@ export async function measureJoin({ processes, endpoints }: BenchCluster): Promi
   const { header } = await client.maintenance.status({ endpoint: endpoints[0]! });
   const learner = processes.startGuest(plan, [...processes.plans, plan].map(advertisedPeerUrl));
   try {
-    await using own = connect({ endpoints: [endpoint] });
+    await using own = connect({ endpoints: [endpoint], learnEndpoints: false });
     const revisionOf = async (): Promise<bigint> => {
       const status = await own.maintenance.status({ endpoint }).catch(() => undefined);
       return status?.header?.revision ?? 0n;

@@ -86,7 +86,7 @@ export async function writeKeys(
 /** The longest wait of each kind of small request, which clients of all members send, and the time of the heavy one. */
 async function waitsBeside(cluster: BenchCluster, { args, input }: HeavyRequest): Promise<Figures> {
   await using clients = await startAll(cluster.endpoints, async (endpoint) =>
-    connect({ endpoints: [endpoint], timeouts: { callMs } }),
+    connect({ endpoints: [endpoint], learnEndpoints: false, timeouts: { callMs } }),
   );
   const figures = { duration: 0, longest: 0, longestGet: 0, longestKeepAlive: 0 };
   let ended = false;

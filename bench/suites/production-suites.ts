@@ -55,7 +55,7 @@ async function measureMix(bench: Bench, cluster: BenchCluster, row: MixRow): Pro
 /** Sends puts to the followers while the leader ends. Returns the longest time between two that succeeded. */
 async function leaderlessMs(cluster: BenchCluster, signal: LeaderlessRow["signal"]): Promise<number> {
   await using followers = await startAll(cluster.endpoints.slice(1), async (endpoint) =>
-    connect({ endpoints: [endpoint] }),
+    connect({ endpoints: [endpoint], learnEndpoints: false }),
   );
   let longestMs = 0;
   let succeededAt = Number.NaN;

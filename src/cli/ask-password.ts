@@ -4,17 +4,6 @@ import { argumentBytes, exactText } from "../base/text/argument-bytes.js";
 import { badArguments, CliExit, ExitCode } from "./failure.js";
 import type { CliHost } from "./host.js";
 
-export interface UserAndPassword {
-  readonly user: string;
-  readonly password: string;
-}
-
-/** Splits "user:password" at the first colon. Returns undefined if there is none. */
-export function splitUser(text: string): UserAndPassword | undefined {
-  const colon = text.indexOf(":");
-  return colon < 0 ? undefined : { user: text.slice(0, colon), password: text.slice(colon + 1) };
-}
-
 const endOfInput = 0x04;
 const interrupt = 0x03;
 const backspaces: readonly number[] = [0x08, 0x7f];

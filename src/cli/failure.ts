@@ -1,6 +1,6 @@
 /** Exit codes, the errors that end a command, and the texts of failed calls as etcdctl prints them. */
 import { ChangeError } from "../client/changes/change-error.js";
-import { GrpcCode, grpcCodeName, QuorateClientError, TlsError } from "../client/errors.js";
+import { GrpcCode, grpcCodeName, isClientError, QuorateClientError, TlsError } from "../client/errors.js";
 
 /** Exit codes of etcd's tools. */
 export const ExitCode = {

@@ -1,5 +1,6 @@
 /** Applies the global flags: endpoints, clients, deadlines and the printer. */
 
+import { splitUser, type UserAndPassword } from "../base/etcd/user-and-password.js";
 import type { FlagSpec } from "../base/flags/flag-spec.js";
 import type { FlagValues } from "../base/flags/flag-values.js";
 import { variableName } from "../base/flags/variables.js";
@@ -8,7 +9,6 @@ import { withoutCredentials } from "../base/text/shown-arguments.js";
 import { pause } from "../base/timers.js";
 import { isTemporary } from "../client/errors.js";
 import type { CallOptions, ConnectOptions, QuorateClient, TlsOptions } from "../client/index.js";
-import type { UserAndPassword } from "./ask-password.js";
 import { badArguments, CliFailure, cliError, ExitCode, failureText } from "./failure.js";
 import { applyEnvironment, globalFlags } from "./global-flags.js";
 import type { CliHost } from "./host.js";
@@ -73,6 +73,7 @@ export async function openSession(
     const client = open({
       endpoints: own,
       balance: "ordered",
+      learnEndpoints: false,
       timeouts: timeoutsOf(flags),
       tls,
       auth: hasAuth ? auth : undefined,
@@ -213,7 +214,7 @@ async function readUser(flags: FlagValues, host: CliHost): Promise<UserAndPasswo
   const user = flags.text("user");
   const password = flags.text("password");
   if (user === "" || password !== "") return { user, password };
-  const { askPassword, splitUser } = await import("./ask-password.js");
+  const { askPassword } = await import("./ask-password.js");
   return splitUser(user) ?? { user, password: await askPassword(host, "Password: ") };
 }
 

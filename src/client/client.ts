@@ -5,6 +5,7 @@ import { connectGrpc } from "../http2/client/client.js";
 import { type BytesLike, toBytes } from "./bytes.js";
 import type { Connection } from "./connection/connection.js";
 import { GrpcConnection } from "./connection/grpc-connection.js";
+import { optionsFromEnv } from "./env-options.js";
 import { GrpcCode, unsentError } from "./errors.js";
 import { clientSource, decoderOf, type LiveDecoder } from "./live/client-source.js";
 import { LiveCopies } from "./live/live-copies.js";
@@ -72,6 +73,11 @@ export class QuorateClient implements AsyncDisposable {
     this.lockService = new LockService(connection);
     this.electionService = new ElectionService(connection);
     this.copies = new LiveCopies(clientSource(this.kv, this.watches, this.maintenance, this.timelines));
+  }
+
+  /** The endpoints to which a call may go now: `endpoints`, and those that the client has learned from the member list. */
+  get knownEndpoints(): readonly string[] {
+    return this.connection.openEndpoints();
   }
 
   /** Watches a key or a range of keys. Same as `watches.watch()`. */
@@ -146,4 +152,19 @@ export function connect(options: ConnectOptions): QuorateClient {
   }
   checkConnectOptions(options);
   return new QuorateClient(new GrpcConnection(options, connectGrpc), [...options.endpoints]);
+}
+
+/**
+ * Creates a client from the `client.env` that `quorate setup app` writes, or without `file` from this process's variables: ETCDCTL_ENDPOINTS,
+ * _CACERT, _CERT, _KEY, _USER, _PASSWORD and _AUTH_JWT_TOKEN. Renewed files are used from the next connection on. `options` take precedence.
+ * Errors: those of `connect`, also for a file that cannot be read.
+ */
+export function connectFromEnv(file?: string | URL, options: Partial<ConnectOptions> = {}): QuorateClient {
+  const { endpoints, tls, auth } = optionsFromEnv(file);
+  return connect({
+    ...options,
+    endpoints: options.endpoints ?? endpoints,
+    tls: options.tls ?? tls,
+    auth: options.auth ?? auth,
+  });
 }

@@ -81,7 +81,8 @@ export type {
 } from "../gen/quorate.js";
 export { type TimelineCheckResponse, TimelineVerdict } from "../gen/timeline.js";
 export type { BytesLike, IntegerLike, RangeOptions } from "./bytes.js";
-export { connect, type QuorateClient } from "./client.js";
+export { connect, connectFromEnv, type QuorateClient } from "./client.js";
+export type { CallMessage, EndpointMessage, RetryMessage } from "./diagnostics-messages.js";
 export {
   AuthError,
   type AuthProblem,
@@ -104,6 +105,7 @@ export type {
   ConnectionListener,
   ConnectOptions,
   EndpointCallOptions,
+  Secret,
   TimeoutOptions,
   TlsOptions,
 } from "./options.js";

@@ -44,6 +44,10 @@ export const clientLimits = {
   clientSlowStreamsMax: 4,
   /** Interval, in ms, at which a client that was moved to another endpoint checks if its own is back. A restart is faster. */
   clientHomeCheckMs: 30_000,
+  /** A client reads the member list so many ms after it has connected. A short program is over by then. */
+  clientFirstMemberListMs: 1_000,
+  /** Interval, in ms, at which it reads the list again. Moving all hosts of a cluster takes longer. */
+  clientMemberListMs: 10_000,
   /** Bytes of events that a watch buffers for a slow reader. Further events stay in the server's history. */
   clientWatchBacklogBytesMax: 16 * mib,
   /** Default for the keys and values of a live copy, in bytes: more than settings and routes need, and less than the heap of Node.js. */
@@ -86,7 +90,7 @@ export const clientLimits = {
   clientLateRequestMsMax: 3_600_000,
   /** Names of unknown options that get a warning. A program that passes its data as options has ever new ones. */
   clientUnknownOptionsMax: 100,
-  /** A stream, or a call that seems to lack a user, fails after this many attempts, each refused with a new token. */
+  /** A stream, or a call that seems to lack a user or has a supplied token, fails after this many attempts, each refused with a new token. */
   clientTokenRefusalsMax: 3,
   /**
    * A lease counts as lost this part of its TTL early. If the clock of the program is 3 % slow and that of the leader 3 % fast, the

@@ -6,11 +6,11 @@ export interface TlsOptions {
    * The only CAs to trust, in PEM. Default: those of the system, where Go's programs find them
    * (SSL_CERT_FILE, SSL_CERT_DIR), and those that Node.js trusts.
    */
-  readonly caPem?: Uint8Array | undefined;
+  readonly caPem?: string | Uint8Array | undefined;
   /** Certificate chain of the client, in PEM, for servers that require client certificates. Needs `keyPem`. */
-  readonly certPem?: Uint8Array | undefined;
+  readonly certPem?: string | Uint8Array | undefined;
   /** Private key of `certPem`, in PEM. */
-  readonly keyPem?: Uint8Array | undefined;
+  readonly keyPem?: string | Uint8Array | undefined;
   /**
    * Accept any server certificate. For tests only: anybody on the network path can then read and change all
    * traffic.
@@ -21,16 +21,18 @@ export interface TlsOptions {
 }
 
 /**
+ * A password or a token, or a function that gives the current one, as from a store of secrets. The function is called before the first
+ * call, and again when a server rejects the token. If it throws or exceeds `timeouts.authMs`, the call fails with `Unavailable`.
+ */
+export type Secret = string | (() => string | Promise<string>);
+
+/**
  * The client's credentials. With a user and a password, the client fetches a token at the first call, and again when the server rejects the token.
  */
 export type AuthOptions =
-  | {
-      readonly user: string;
-      /** A function is called before each login, so that a password can change while the client is in use. */
-      readonly password: string | (() => string);
-    }
-  /** An existing token, for example a JWT. It is sent unchanged and never renewed. */
-  | { readonly token: string };
+  | { readonly user: string; readonly password: Secret }
+  /** An existing token, for example a JWT. It is sent unchanged. */
+  | { readonly token: Secret };
 
 export interface TimeoutOptions {
   /** Longest time in ms to connect to any of the endpoints before a call fails. Default: 2,000. */
@@ -59,6 +61,11 @@ export interface ConnectOptions {
    * the clients over all members. "ordered" takes the first endpoint of the list.
    */
   readonly balance?: "random" | "ordered" | undefined;
+  /**
+   * False keeps the client at `endpoints`, as a check of one member needs. By default it also uses the other members' URLs, provided that
+   * a member advertises one of `endpoints`.
+   */
+  readonly learnEndpoints?: boolean | undefined;
   readonly timeouts?: TimeoutOptions | undefined;
   /**
    * TLS settings for https endpoints and for endpoints without a scheme. Without this option, endpoints
@@ -87,6 +94,8 @@ export interface CallOptions {
    * sent.
    */
   readonly signal?: AbortSignal | undefined;
+  /** gRPC metadata, such as `traceparent`, in printable ASCII. Watches and keep-alives share their streams, and do not send it. */
+  readonly headers?: Readonly<Record<string, string>> | undefined;
 }
 
 /** Options of calls that concern one member, such as its status. */

@@ -18,6 +18,7 @@ function namesOf<Options>(table: Record<NamesOf<Options>, true>): ReadonlySet<st
 const callOptions = {
   timeoutMs: true,
   signal: true,
+  headers: true,
   endpoint: true,
   onConnectionChange: true,
   key: true,
@@ -97,6 +98,7 @@ const callNames: ReadonlySet<string> = new Set(Object.keys(callOptions));
 const connectNames = namesOf<ConnectOptions>({
   endpoints: true,
   balance: true,
+  learnEndpoints: true,
   timeouts: true,
   tls: true,
   auth: true,

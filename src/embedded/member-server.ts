@@ -123,7 +123,7 @@ export class QuorateServer extends EventEmitter<ServerEvents> implements AsyncDi
 
   /** A client of this member. Close it after use. */
   client(options: Omit<ConnectOptions, "endpoints"> = {}): QuorateClient {
-    return connect({ ...options, endpoints: [...this.endpoints] });
+    return connect({ learnEndpoints: false, ...options, endpoints: [...this.endpoints] });
   }
 
   /** Hands leadership over, sends the clients to the other members, and closes everything. */

@@ -128,7 +128,7 @@ class EmbeddedCluster implements TestCluster {
   }
 
   connect(endpoints: readonly string[], options: TestClientOptions): QuorateClient {
-    const client = connect({ ...options, endpoints: [...endpoints] });
+    const client = connect({ learnEndpoints: false, ...options, endpoints: [...endpoints] });
     this.clients.add(client);
     return client;
   }

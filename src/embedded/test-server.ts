@@ -84,7 +84,7 @@ class RunningTestServer implements TestServer {
   }
 
   client(options: TestClientOptions = {}): QuorateClient {
-    const client = connect({ ...options, endpoints: [this.endpoint] });
+    const client = connect({ learnEndpoints: false, ...options, endpoints: [this.endpoint] });
     this.clients.add(client);
     return client;
   }

@@ -183,7 +183,7 @@ export async function deploy(atEnd: (close: () => unknown) => void) {
     return server;
   };
   const [healthy, degraded] = await Promise.all([start("healthy"), start("degraded")]);
-  const root = connect({ endpoints: [urls.healthy.client], tls: files.root.tls });
+  const root = connect({ endpoints: [urls.healthy.client], learnEndpoints: false, tls: files.root.tls });
   atEnd(() => root.close());
   await fillStore(root);
   const tokens = await addUsers(root, urls.healthy.plaintext);

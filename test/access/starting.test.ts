@@ -58,7 +58,11 @@ async function cluster({ isInitial = false, extraArgs = [] as readonly string[] 
   const initial = isInitial ? members : members.slice(0, 2);
   const args = ["--bcrypt-cost=4", "--strict-reconfig-check=false", ...extraArgs];
   const running = initial.map((plan) => startMember(binary, plan, { members: initial, extraArgs: args }));
-  const root = connect({ endpoints: [running[0]!.endpoint], auth: { user: "root", password } });
+  const root = connect({
+    endpoints: [running[0]!.endpoint],
+    learnEndpoints: false,
+    auth: { user: "root", password },
+  });
   onTestFinished(async () => {
     await root.close();
     await Promise.all(running.map(({ process }) => process.kill()));

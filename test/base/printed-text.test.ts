@@ -1,7 +1,9 @@
 import { spawnSync } from "node:child_process";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
+import { prefixSpan } from "../../src/base/collections/key-interval.js";
 import { assignment, escapeControls, shell } from "../../src/base/text/printed-text.js";
+import { rangeText } from "../../src/base/text/range-text.js";
 import { findProgram } from "../support/processes/server-binary.js";
 
 const awkward = ["", "a b", "$(echo ran)", "`echo ran`", "it's", "\\'; echo ran; '", "a\nb", "~", "*", "ü;"];
@@ -36,4 +38,8 @@ test("control characters are escaped, and JSON keeps its meaning", () => {
   const text = "a\x1b[2J\n\x9b\u202eü";
   expect(escapeControls(text)).toBe("a\\x1b[2J\\x0a\\u009b\\u202eü");
   expect(JSON.parse(escapeControls(JSON.stringify(text)))).toBe(text);
+});
+
+test("a prefix that ends in the highest byte is still called a prefix", () => {
+  expect(rangeText(prefixSpan(Uint8Array.of(0x61, 0xff)))).toMatch(/^prefix /);
 });

@@ -74,13 +74,13 @@ test("the wrong member is named, also while it leads, and all work again when it
     const { leader } = await client.maintenance.status();
     if (leader === idOf(next)) return;
     const now = initialMembers.find((member) => idOf(member) === leader)!;
-    await using atLeader = connect({ endpoints: [clientEndpoint(now)] });
+    await using atLeader = connect({ endpoints: [clientEndpoint(now)], learnEndpoints: false });
     await atLeader.maintenance.moveLeader(idOf(next));
   };
 
   {
     // A snapshot flushes the store. On a busy machine the stop may not, and the log would bring the revision back.
-    await using atBad = connect({ endpoints: [clientEndpoint(bad)] });
+    await using atBad = connect({ endpoints: [clientEndpoint(bad)], learnEndpoints: false });
     for await (const { remainingBytes } of atBad.maintenance.snapshot()) if (remainingBytes === 0n) break;
   }
   await first[2]!.stop();

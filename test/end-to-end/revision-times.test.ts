@@ -84,7 +84,7 @@ test("a revision that a restore uses again has its new time, and a damaged file 
   const { all, bootstrap, path } = await planMembers("new", 1);
   const [member] = all;
   await bootstrap();
-  await using client = connect({ endpoints: [member.url] });
+  await using client = connect({ endpoints: [member.url], learnEndpoints: false });
   await member.type(`snapshot save ${path("old.db")}`);
   const lost = await timedPut(client);
   await noted(client, lost.revision);

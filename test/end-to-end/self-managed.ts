@@ -19,6 +19,7 @@ export async function planned(withTls = false, count = 3) {
   const clients = members.map((member) =>
     connect({
       endpoints: [clientUrl(member)],
+      learnEndpoints: false,
       timeouts: { callMs: patienceMs },
       tls: pems && { caPem: pems.ca, certPem: pems.cert, keyPem: pems.key },
     }),

@@ -44,7 +44,7 @@ beforeAll(async () => {
   members = plans.map((plan) => startMember(requireOurBinary(), plan, { members: plans, extraArgs }));
   await Promise.all(members.map((member) => member.healthy()));
   const tls = { caPem: authority.ca, certPem: admin.pair.cert, keyPem: admin.pair.key };
-  root = connect({ endpoints: [members[0]!.url("")], tls });
+  root = connect({ endpoints: [members[0]!.url("")], learnEndpoints: false, tls });
   await enableRoot(root.auth, "pw");
 });
 afterAll(async () => {

@@ -20,7 +20,11 @@ async function start() {
 
 /** Begins a put at `at` in each turn of the event loop, from before the stop of `stopping` until its end. Returns the errors. */
 async function errorsOfPuts(at: TestMember, stopping: TestMember): Promise<readonly string[]> {
-  await using client = connect({ endpoints: [at.endpoint], timeouts: { callMs: 20_000 } });
+  await using client = connect({
+    endpoints: [at.endpoint],
+    learnEndpoints: false,
+    timeouts: { callMs: 20_000 },
+  });
   await client.kv.put("key", "");
   const puts: Promise<string[]>[] = [];
   let next: NodeJS.Immediate;
@@ -66,7 +70,7 @@ test("it passes on the writes that it relays", async () => {
 
 test("it answers a forwarded call of several steps", async () => {
   const { first, second } = await start();
-  await using client = connect({ endpoints: [first.endpoint] });
+  await using client = connect({ endpoints: [first.endpoint], learnEndpoints: false });
   const lease = await client.leases.grant(60);
   takeOverHealth(serverOf(first))("lagging", [serverOf(second)]);
   const proposed = vi.spyOn(serverOf(second).member.requests, "propose");

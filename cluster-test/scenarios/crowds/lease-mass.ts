@@ -124,7 +124,7 @@ async function put(
   puts: Put[],
   isOver: () => boolean,
 ): Promise<void> {
-  await using client = connect({ endpoints: [endpoints[at % endpoints.length]!] });
+  await using client = connect({ endpoints: [endpoints[at % endpoints.length]!], learnEndpoints: false });
   while (!isOver()) {
     const startedMs = performance.now();
     await client.kv.put(`put/${at}`, "v".repeat(100));

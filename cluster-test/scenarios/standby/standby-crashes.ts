@@ -85,7 +85,7 @@ class CrashRun {
     const { saves, log } = this.options;
     this.sites = await Promise.all(
       this.plan.members.map(async (plan) => {
-        const client = connect({ endpoints: [clientEndpoint(plan)] });
+        const client = connect({ endpoints: [clientEndpoint(plan)], learnEndpoints: false });
         return { plan, client, failpoints: await RemoteFailpoints.choosePort(), running: undefined };
       }),
     );

@@ -187,7 +187,7 @@ class StandbyRun {
   private async compare(): Promise<void> {
     const hashes = new Set<number>();
     for (const plan of this.sites[0].plans) {
-      await using client = connect({ endpoints: [clientEndpoint(plan)] });
+      await using client = connect({ endpoints: [clientEndpoint(plan)], learnEndpoints: false });
       await client.kv.get("a");
       hashes.add((await client.maintenance.hashKv()).hash);
     }

@@ -1,5 +1,5 @@
 /** The keys of a watch, for people. */
-import { equalBytes, prefixEnd } from "../bytes.js";
+import { compareBytes, prefixEnd } from "../bytes.js";
 import { bytesAsText } from "./printed-text.js";
 
 /** "key a", "prefix a/", "keys from a", "keys from a to b" or "all keys". */
@@ -13,7 +13,7 @@ export function rangeText({
   const first = bytesAsText(key);
   if (rangeEnd.length === 0) return `key ${first}`;
   if (isZeroByte(rangeEnd)) return isZeroByte(key) ? "all keys" : `keys from ${first}`;
-  const isPrefix = equalBytes(rangeEnd, prefixEnd(key));
+  const isPrefix = compareBytes(rangeEnd, prefixEnd(key)) === 0;
   return isPrefix ? `prefix ${first}` : `keys from ${first} to ${bytesAsText(rangeEnd)}`;
 }
 

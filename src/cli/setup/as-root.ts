@@ -22,6 +22,7 @@ export function connectAsRoot(
   const [certPem, keyPem] = [`${rootPair}.crt`, `${rootPair}.key`].map((path) => draft.read(path).bytes);
   return connect({
     endpoints,
+    learnEndpoints: false,
     tls: { caPem: bundleOf(draft, plan, "ca"), certPem, keyPem },
     timeouts: { callMs },
   });

@@ -12,7 +12,7 @@ export async function waitingProblems(
 ): Promise<readonly Problem[]> {
   const { connect } = await import("../../client/index.js");
   const ask = async (endpoint: string): Promise<void> => {
-    const client = connect({ endpoints: [endpoint], tls });
+    const client = connect({ endpoints: [endpoint], tls, learnEndpoints: false });
     await client.maintenance.status(options).finally(() => client.close());
   };
   const outcomes = await Promise.allSettled(endpoints.map(ask));

@@ -22,6 +22,8 @@ interface AttemptsOptions {
 
 export class Attempts {
   count = 1;
+  /** The attempts that were refused for their token. */
+  refusedTokens = 0;
   private firstRefusalMs: number | undefined;
   private overloadPauseMs: number | undefined;
   private readonly roles = new Set<string>();

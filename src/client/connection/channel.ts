@@ -3,10 +3,12 @@
 import { onAbort } from "../../base/async/on-abort.js";
 import { setInterval, setTimeout } from "../../base/timers.js";
 import type { GrpcChannelSettings } from "../../http2/client/client.js";
+import type { EndpointMessage } from "../diagnostics-messages.js";
 import { ClosedError, GrpcCode, TlsError, type TlsProblem, unsentError } from "../errors.js";
 import { clientLimits } from "../limits.js";
 import type { ConnectOptions } from "../options.js";
-import { parseEndpoint } from "./endpoint.js";
+import { endpointChannel } from "./diagnostics.js";
+import { type ParsedEndpoint, parseEndpoint } from "./endpoint.js";
 import { type DatedFailure, type Dial, EndpointChannel } from "./endpoint-channel.js";
 import { TlsSettings } from "./tls-settings.js";
 
@@ -24,23 +26,29 @@ const keepaliveMsMin = 10_000;
  * the members. The client returns to it when it is healthy again.
  */
 export class ChannelSet {
-  private readonly channels: readonly EndpointChannel[];
-  private readonly home: number;
-  private current: number;
+  /** The endpoints that were given to `connect`. Each either requires or forbids TLS. */
+  readonly configured: readonly ParsedEndpoint[];
+  /** Those of `configured`, and then the learned ones. */
+  private channels: readonly EndpointChannel[];
+  private readonly home: EndpointChannel;
+  private current: EndpointChannel;
+  private readonly open: (endpoint: ParsedEndpoint) => EndpointChannel;
   private readonly closing = new AbortController();
 
   constructor(options: ConnectOptions, dial: Dial) {
     if (options.endpoints.length === 0)
       throw unsentError(GrpcCode.InvalidArgument, "etcdclient: no available endpoints");
     const settings = channelSettings(options);
-    let tls: TlsSettings | undefined;
-    this.channels = options.endpoints.map(parseEndpoint).map((endpoint) => {
-      const isSecure =
-        endpoint.tls === "required" || (endpoint.tls === "optional" && options.tls !== undefined);
-      if (isSecure) tls ??= new TlsSettings(options.tls ?? {});
-      return new EndpointChannel(endpoint, isSecure ? tls : undefined, settings, dial);
-    });
-    this.home = options.balance === "ordered" ? 0 : Math.floor(Math.random() * this.channels.length);
+    const withoutScheme = options.tls === undefined ? "forbidden" : "required";
+    this.configured = options.endpoints
+      .map(parseEndpoint)
+      .map((endpoint) => (endpoint.tls === "optional" ? { ...endpoint, tls: withoutScheme } : endpoint));
+    const isSecure = ({ tls }: ParsedEndpoint): boolean => tls === "required";
+    const tls = this.configured.some(isSecure) ? new TlsSettings(options.tls ?? {}) : undefined;
+    this.open = (endpoint) =>
+      new EndpointChannel(endpoint, isSecure(endpoint) ? tls : undefined, settings, dial);
+    this.channels = this.configured.map(this.open);
+    this.home = this.channels[options.balance === "ordered" ? 0 : Math.floor(Math.random() * this.size)]!;
     this.current = this.home;
   }
 
@@ -52,26 +60,48 @@ export class ChannelSet {
     return this.channels.length;
   }
 
-  /** The home endpoint if the client currently uses another one, else undefined. */
-  get homeToReturnTo(): EndpointChannel | undefined {
-    return this.current === this.home ? undefined : this.channels[this.home];
+  get inUse(): EndpointChannel {
+    return this.current;
   }
 
-  isCurrent(channel: EndpointChannel): boolean {
-    return this.channels[this.current] === channel;
+  get names(): readonly string[] {
+    return this.channels.map(({ endpoint }) => endpoint.name);
+  }
+
+  /** The home endpoint if the client currently uses another one, else undefined. */
+  get homeToReturnTo(): EndpointChannel | undefined {
+    return this.current === this.home ? undefined : this.home;
   }
 
   use(channel: EndpointChannel): void {
-    this.current = this.channels.indexOf(channel);
+    const previous = this.current;
+    if (channel === previous || channel.isClosed) return;
+    this.current = channel;
+    this.publish(previous);
   }
 
   /** Makes the home endpoint the current one. */
   returnHome(): void {
-    this.current = this.home;
+    this.use(this.home);
+  }
+
+  /** Replaces the learned endpoints. Calls that run at a former one continue. */
+  learn(endpoints: readonly ParsedEndpoint[]): void {
+    const { channels: before, current: previous } = this;
+    const former = before.slice(this.configured.length);
+    const learned = endpoints.map(
+      (endpoint) => former.find((one) => one.endpoint.name === endpoint.name) ?? this.open(endpoint),
+    );
+    const gone = former.filter((channel) => !learned.includes(channel));
+    if (this.isClosed || (gone.length === 0 && learned.length === former.length)) return;
+    this.channels = [...before.slice(0, this.configured.length), ...learned];
+    for (const channel of gone) channel.close();
+    if (previous.isClosed) this.current = learned[0] ?? this.home;
+    this.publish(previous);
   }
 
   /**
-   * Returns the channel of an endpoint that was given to `connect`. Errors: `QuorateClientError`
+   * Returns the channel of an endpoint of this client. Errors: `QuorateClientError`
    * InvalidArgument.
    */
   named(name: string): EndpointChannel {
@@ -126,7 +156,7 @@ export class ChannelSet {
 
   /** Makes the next endpoint the current one, unless an earlier call already moved away from `failed`. */
   leave(failed: EndpointChannel): void {
-    if (this.channels[this.current] === failed) this.current = (this.current + 1) % this.channels.length;
+    if (this.current === failed) this.use(this.inOrder()[1] ?? failed);
   }
 
   close(): void {
@@ -136,7 +166,14 @@ export class ChannelSet {
 
   /** All channels, beginning with the current one. */
   inOrder(): EndpointChannel[] {
-    return [...this.channels.slice(this.current), ...this.channels.slice(0, this.current)];
+    const first = this.channels.indexOf(this.current);
+    return [...this.channels.slice(first), ...this.channels.slice(0, first)];
+  }
+
+  private publish({ endpoint: previous }: EndpointChannel): void {
+    if (!endpointChannel.hasSubscribers) return;
+    const message = { endpoint: this.current.endpoint.name, previous: previous.name, endpoints: this.names };
+    endpointChannel.publish(message satisfies EndpointMessage);
   }
 }
 
@@ -176,6 +213,8 @@ function firstToConnect(
         const isRefused = candidates.every((one) => failed.has(one) && one.failure?.isFinal === true);
         if (isRefused) return finish("refused");
         if (failed.size === started) startNext();
+        // Its member has left the cluster.
+        if (channel.isClosed) return;
       }
     };
     const startNext = (): void => {

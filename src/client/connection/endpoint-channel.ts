@@ -45,6 +45,10 @@ export class EndpointChannel {
     return this.grpc?.closed === false;
   }
 
+  get isClosed(): boolean {
+    return this.closing.signal.aborted;
+  }
+
   /** Says why there is no connection. */
   get problem(): string {
     const { name } = this.endpoint;

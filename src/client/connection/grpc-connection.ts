@@ -8,16 +8,14 @@
 
 import { eitherSignal } from "../../base/async/on-abort.js";
 import { noDataText } from "../../base/etcd/refusal-texts.js";
-import { AuthDefinition } from "../../gen/etcdserver.js";
+import type { CallMessage } from "../diagnostics-messages.js";
 import {
   AuthError,
-  type AuthProblem,
   canceledBy,
   GrpcCode,
   isClientError,
   isOverload,
   isShortage,
-  isTokenProblem,
   learnerText,
   QuorateClientError,
   refusingRole,
@@ -33,18 +31,19 @@ import { toQuorateError } from "./call-error.js";
 import type { CallTarget } from "./call-target.js";
 import { ChannelSet } from "./channel.js";
 import type { ClientMethod, Connection, DuplexHandlers, DuplexStream } from "./connection.js";
+import { publishRetry, traceCall } from "./diagnostics.js";
 import type { Dial, EndpointChannel } from "./endpoint-channel.js";
+import { metadataOf } from "./headers.js";
 import { HomeKeeper } from "./home-endpoint.js";
-import { clientMethod } from "./method.js";
+import { MemberListPoller } from "./member-list-poller.js";
 import { SilenceMonitor } from "./silence-monitor.js";
 import { noToken, TokenSource } from "./token.js";
 import { whileServing } from "./waiting-call.js";
 
-const authenticateMethod = clientMethod(AuthDefinition, "authenticate", "read");
-
 export class GrpcConnection implements Connection {
   private readonly channels: ChannelSet;
   private readonly home: HomeKeeper;
+  private readonly poller: MemberListPoller | undefined;
   private readonly silence: SilenceMonitor;
   private readonly tokens: TokenSource;
   private readonly moveListeners = new Set<() => void>();
@@ -54,7 +53,6 @@ export class GrpcConnection implements Connection {
   private readonly openStreams = new Set<() => void>();
   readonly callMs: number;
   private readonly dialMs: number;
-  private readonly authMs: number;
   private readonly sendBytesMax: number;
 
   constructor(options: ConnectOptions, dial: Dial) {
@@ -62,91 +60,117 @@ export class GrpcConnection implements Connection {
       if (Number.isNaN(value))
         throw unsentError(GrpcCode.InvalidArgument, `timeouts.${name} is not a number`);
     }
-    this.tokens = new TokenSource(options.auth, (user, password) => this.authenticate(user, password));
-    this.channels = new ChannelSet(options, dial);
     this.callMs = options.timeouts?.callMs ?? clientLimits.clientCallMs;
     this.dialMs = options.timeouts?.dialMs ?? clientLimits.clientDialMs;
-    this.authMs = options.timeouts?.authMs ?? this.callMs;
+    const authMs = options.timeouts?.authMs ?? this.callMs;
+    this.tokens = new TokenSource(options.auth, authMs, this);
+    this.channels = new ChannelSet(options, dial);
+    this.poller = options.learnEndpoints === false ? undefined : new MemberListPoller(this.channels, this);
     this.sendBytesMax = options.sendBytesMax ?? clientLimits.clientSendBytesMax;
     this.home = new HomeKeeper(this.channels, this, () => this.moveStreams());
     this.silence = new SilenceMonitor({
       channels: () => this.channels.inOrder(),
       isInUse: (channel) =>
-        this.channels.isCurrent(channel) ||
+        channel === this.channels.inUse ||
         [...this.duplexTargets.keys()].some((one) => one.channel === channel),
       probe: ({ endpoint }, signal) => this.home.isHealthy(endpoint.name, signal),
       replace: (silent, serving) => this.replace(silent, serving),
     });
   }
 
-  /** `mayMove`: a read may be repeated elsewhere if its member is silent. Only once, or a read that stalls each member would visit all. */
-  async unary<Request, Response>(
+  unary<Request, Response>(
     method: ClientMethod<Request, Response>,
     request: Request,
     options: EndpointCallOptions,
-    mayMove = true,
+  ): Promise<Response> {
+    return traceCall(method, options, (trace) =>
+      this.send(method, request, options, { trace, mayMove: true }),
+    );
+  }
+
+  /** `mayMove`: a read may be repeated elsewhere if its member is silent. Only once, or a read that stalls each member would visit all. */
+  private async send<Request, Response>(
+    method: ClientMethod<Request, Response>,
+    request: Request,
+    options: EndpointCallOptions,
+    { trace, mayMove }: { readonly trace: CallMessage | undefined; readonly mayMove: boolean },
   ): Promise<Response> {
     checkOptions(options);
     const deadlineMs = deadlineAfter(options.timeoutMs ?? this.callMs);
     for (const attempts = this.attempts(options, deadlineMs); ; await attempts.pause()) {
-      const target = await this.prepare(method, options, deadlineMs);
+      const target = await this.prepare(method, options, deadlineMs, trace);
       try {
         const send = (signal: AbortSignal | undefined): Promise<Response> =>
           sendUnary(method, request, { target, deadlineMs, signal, sendBytesMax: this.sendBytesMax });
         if (!target.hasOthers) return await send(options.signal);
         if (method.waits !== true) {
-          const repeat =
-            method.repeatable && mayMove
-              ? () =>
-                  this.unary(
-                    method,
-                    request,
-                    { ...options, timeoutMs: deadlineMs - performance.now() },
-                    false,
-                  )
-              : undefined;
-          return await this.silence.track(target.channel, send(options.signal), repeat);
+          const repeat = (): Promise<Response> => {
+            publishRetry(method, target, attempts, silenceOf(target.channel));
+            const rest = { ...options, timeoutMs: deadlineMs - performance.now() };
+            return this.send(method, request, rest, { trace, mayMove: false });
+          };
+          const isMovable = method.repeatable && mayMove;
+          return await this.silence.track(
+            target.channel,
+            send(options.signal),
+            isMovable ? repeat : undefined,
+          );
         }
         const { name } = target.channel.endpoint;
         const member = { endpoint: name, isServing: () => this.home.isHealthy(name) };
         return await whileServing(member, options.signal, send);
       } catch (error) {
-        if (!(await this.mayRepeat(method, error, target, attempts))) throw toQuorateError(error, method);
+        await this.requireRepeat(method, error, target, attempts);
       }
     }
   }
 
+  /** It retries only until the first response: the caller would get the same responses twice. */
   async *serverStream<Request, Response>(
     method: ClientMethod<Request, Response>,
     request: Request,
     options: EndpointCallOptions,
   ): AsyncGenerator<Response, void, undefined> {
+    const { first, stream, end } = await traceCall(method, options, (trace) =>
+      this.beginStream(method, request, options, trace),
+    );
+    try {
+      if (first.done === true) return;
+      yield first.value;
+      yield* stream;
+    } catch (error) {
+      throw toQuorateError(error, method);
+    } finally {
+      end();
+    }
+  }
+
+  private async beginStream<Request, Response>(
+    method: ClientMethod<Request, Response>,
+    request: Request,
+    options: EndpointCallOptions,
+    trace: CallMessage | undefined,
+  ) {
     checkOptions(options);
     const deadlineMs = deadlineAfter(options.timeoutMs ?? Infinity);
     for (const attempts = this.attempts(options, deadlineMs); ; await attempts.pause()) {
-      const target = await this.prepare(method, options, deadlineMs);
+      const target = await this.prepare(method, options, deadlineMs, trace);
       const over = new AbortController();
       const signal = eitherSignal(over.signal, options.signal);
       const stream = openStream(method, request, { target, deadlineMs, signal }, this.openStreams);
-      let hasYielded = false;
+      const end = (): void => {
+        over.abort();
+        void stream.return();
+      };
       try {
         const mayMove =
           target.hasOthers && method.repeatable && method.waits !== true && attempts.count === 1;
         const giveUp = (): Promise<never> => Promise.reject(silenceOf(target.channel));
-        const first = await (mayMove
-          ? this.silence.track(target.channel, stream.next(), giveUp)
-          : stream.next());
-        if (first.done === true) return;
-        hasYielded = true;
-        yield first.value;
-        return yield* stream;
+        const first = mayMove ? this.silence.track(target.channel, stream.next(), giveUp) : stream.next();
+        return { first: await first, stream, end };
       } catch (error) {
-        // Retry only if nothing was yielded yet: the caller would get the same responses twice.
-        const isOver = hasYielded || !(await this.mayRepeat(method, error, target, attempts));
-        if (isOver) throw toQuorateError(error, method);
-      } finally {
-        over.abort();
-        void stream.return();
+        end();
+        await this.requireRepeat(method, error, target, attempts);
       }
     }
   }
@@ -155,7 +179,8 @@ export class GrpcConnection implements Connection {
     method: ClientMethod<Request, Response>,
     handlers: DuplexHandlers<Response>,
   ): Promise<DuplexStream<Request>> {
-    const target = await this.prepare({ ...method, waits: true }, {}, Infinity);
+    const waiting = { ...method, waits: true };
+    const target = await traceCall(method, {}, (trace) => this.prepare(waiting, {}, Infinity, trace));
     const onEnd = (error: QuorateClientError): void => {
       cancel();
       // A member that is cut off has many words for it, such as "not a primary lessor". An identity is refused everywhere.
@@ -172,7 +197,7 @@ export class GrpcConnection implements Connection {
       ...stream,
       cancel,
       leaveEndpoint: () => this.leaveUnanswered(target.channel),
-      renewToken: (problem) => this.renewToken(problem, target),
+      renewToken: (problem) => this.tokens.renew(problem, target),
     };
   }
 
@@ -186,11 +211,12 @@ export class GrpcConnection implements Connection {
   }
 
   openEndpoints(): readonly string[] {
-    return this.channels.isClosed ? [] : this.channels.inOrder().map(({ endpoint }) => endpoint.name);
+    return this.channels.isClosed ? [] : this.channels.names;
   }
 
   async close(): Promise<void> {
     this.home.stop();
+    this.poller?.stop();
     this.silence.stop();
     this.channels.close();
     for (const end of [...this.openStreams]) end();
@@ -198,7 +224,7 @@ export class GrpcConnection implements Connection {
 
   /** Calls can leave an endpoint while its streams stay. Those need not move when the calls return. */
   private moveStreams(): void {
-    if ([...this.duplexTargets.keys()].every(({ channel }) => this.channels.isCurrent(channel))) return;
+    if ([...this.duplexTargets.keys()].every(({ channel }) => channel === this.channels.inUse)) return;
     for (const listener of [...this.moveListeners]) listener();
   }
 
@@ -228,8 +254,11 @@ export class GrpcConnection implements Connection {
     method: ClientMethod<never, unknown> | ClientMethod<unknown, unknown>,
     options: EndpointCallOptions,
     deadlineMs: number,
+    trace: CallMessage | undefined,
   ): Promise<CallTarget> {
-    const token = this.tokenFor(method);
+    const { headers } = trace ?? options;
+    const given = headers && metadataOf(headers);
+    const token = this.tokens.forCall(method);
     const tokenText = token === noToken ? undefined : await awaitWithin(token, deadlineMs, options.signal);
     let channel = await this.channelFor(options, deadlineMs);
     const hasOthers = options.endpoint === undefined && this.channels.size > 1;
@@ -242,7 +271,9 @@ export class GrpcConnection implements Connection {
     // Otherwise the error of a write that was never sent would say that it may have had an effect.
     if (performance.now() >= deadlineMs)
       throw unsentError(GrpcCode.DeadlineExceeded, "context deadline exceeded");
+    if (trace !== undefined) trace.endpoint = channel.endpoint.name;
     const metadata = {
+      ...given,
       ...(tokenText === undefined ? {} : { token: tokenText }),
       // Otherwise the call could wait for ever at a member that is cut off.
       ...(method.waits === true ? { hasleader: "true" } : {}),
@@ -257,20 +288,13 @@ export class GrpcConnection implements Connection {
     };
   }
 
-  private tokenFor({
-    path,
-    isProbe,
-  }: Pick<ClientMethod<never, unknown>, "path" | "isProbe">): CallTarget["token"] {
-    if (path === authenticateMethod.path) return noToken;
-    return isProbe === true ? this.tokens.withoutLogin() : this.tokens.get();
-  }
-
   private async channelFor(options: EndpointCallOptions, deadlineMs: number): Promise<EndpointChannel> {
     const only = options.endpoint === undefined ? undefined : this.channels.named(options.endpoint);
     const dialDeadlineMs = performance.now() + this.dialMs;
     const channel = await this.channels.connected(Math.min(deadlineMs, dialDeadlineMs), options.signal, only);
     if (channel !== undefined) {
       this.home.check();
+      this.poller?.check();
       return channel;
     }
     if (options.signal?.aborted === true) throw canceledBy(options.signal);
@@ -285,23 +309,36 @@ export class GrpcConnection implements Connection {
     throw new TlsError(code, `${text}: ${failure.text}`, failure.problem, false, failure.error);
   }
 
+  /** Errors: `error`, unless the call may be sent again. */
+  private async requireRepeat(
+    method: ClientMethod<never, unknown>,
+    error: unknown,
+    target: CallTarget,
+    attempts: Attempts,
+  ): Promise<void> {
+    const isOwn = error instanceof QuorateClientError;
+    if (!isOwn || !(await this.mayRepeat(method, error, target, attempts)))
+      throw toQuorateError(error, method);
+    publishRetry(method, target, attempts, error);
+  }
+
   /**
    * Returns true if the call may be sent again. Also moves to the next endpoint if this one was unavailable, or is a member
    * without a vote.
    */
   private async mayRepeat(
     method: { readonly repeatable: boolean; readonly waits?: boolean },
-    error: unknown,
+    error: QuorateClientError,
     target: CallTarget,
     attempts: Attempts,
   ): Promise<boolean> {
-    if (!(error instanceof QuorateClientError)) return false;
     // For example a write that a frozen leader has lost.
     const isOutdated = this.silence.isProvenSince(target.channel, target.startedMs);
     const isSilent = target.hasOthers && method.waits !== true && isUnanswered(error, target);
     if (isSilent && !isOutdated) this.leaveUnanswered(target.channel);
     if (attempts.count >= clientLimits.clientAttemptsMax) return false;
-    if (error instanceof AuthError) return this.hasOtherToken(error.problem, target, attempts.count);
+    if (error instanceof AuthError)
+      return this.tokens.hasOther(error.problem, target, ++attempts.refusedTokens);
     // The client stays: all members apply each write, and its streams would have to move too.
     if (isOverload(error)) return !error.mayHaveBeenApplied && attempts.mayBackOff();
     const role = refusingRole(error.message);
@@ -316,37 +353,6 @@ export class GrpcConnection implements Connection {
     this.leave(target.channel);
     if (method.repeatable) return true;
     return !error.mayHaveBeenApplied && (attempts.hasTimeLeft || !isShortage(error));
-  }
-
-  /**
-   * Returns true if a call that the server refused may succeed with a new token. It had no effect, so that even a
-   * write may be sent again. Errors: those of the login.
-   */
-  private async hasOtherToken(problem: AuthProblem, target: CallTarget, attempt: number): Promise<boolean> {
-    // A caller with only a certificate is refused if users change during its call.
-    if (target.token === noToken) return problem === "old-token";
-    if (!target.hasToken) return this.renewToken(problem, target) && (await this.tokens.get()) !== undefined;
-    // Requests about a user without a name get this answer too, whatever the token is.
-    if (problem === "no-user-name" && attempt > clientLimits.clientTokenRefusalsMax) return false;
-    return this.renewToken(problem, target);
-  }
-
-  /** Makes later calls use another token than `refused`. Returns false if there is none, or if it would not help. */
-  private renewToken(problem: AuthProblem, refused: CallTarget): boolean {
-    // Authentication was off at the last login. The server now takes the caller for nobody, or for the user named
-    // in its certificate.
-    const isStranger = !refused.hasToken && (problem === "permission-denied" || problem === "user-not-found");
-    return (isStranger || isTokenProblem(problem)) && this.tokens.renew(refused.token);
-  }
-
-  private async authenticate(user: string, password: string): Promise<string | undefined> {
-    try {
-      const request = { name: user, password };
-      return (await this.unary(authenticateMethod, request, { timeoutMs: this.authMs })).token;
-    } catch (error) {
-      if (error instanceof AuthError && error.problem === "not-enabled") return undefined;
-      throw error;
-    }
   }
 }
 

@@ -13,6 +13,7 @@ import { clientMethod } from "./method.js";
 const probeMethod = {
   ...clientMethod(KVDefinition, "range", "write"),
   isProbe: true,
+  isBackground: true,
 };
 
 export class HomeKeeper {

@@ -46,13 +46,11 @@ class Activity {
 }
 
 export class SilenceMonitor {
-  private readonly activities: ReadonlyMap<EndpointChannel, Activity>;
+  private readonly activities = new Map<EndpointChannel, Activity>();
   private timer: Timer | undefined;
   private isStopped = false;
 
-  constructor(private readonly deps: SilenceMonitorDeps) {
-    this.activities = new Map(deps.channels().map((channel) => [channel, new Activity()]));
-  }
+  constructor(private readonly deps: SilenceMonitorDeps) {}
 
   /** Settles as `call`, or as `repeat` if the member is silent and that is faster. `repeat` is undefined for a write. */
   track<Response>(
@@ -96,7 +94,7 @@ export class SilenceMonitor {
   /** The member has left something unanswered. Probes it, if anything still depends on it. */
   suspect(channel: EndpointChannel): void {
     const activity = this.activityOf(channel);
-    if (this.isStopped || activity.probing !== undefined || this.activities.size === 1) return;
+    if (this.isStopped || activity.probing !== undefined || this.deps.channels().length === 1) return;
     if (activity.repeats.size === 0 && !this.deps.isInUse(channel)) return;
     const over = new AbortController();
     const { clientConnectStaggerMs, clientProbingMsMax } = clientLimits;
@@ -148,6 +146,7 @@ export class SilenceMonitor {
   }
 
   private activityOf(channel: EndpointChannel): Activity {
+    if (!this.activities.has(channel)) this.activities.set(channel, new Activity());
     return this.activities.get(channel)!;
   }
 }

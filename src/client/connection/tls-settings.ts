@@ -22,12 +22,9 @@ const warn = oncePerText((text) => process.emitWarning(text, { code: certificate
 /** Errors: `TlsError` InvalidArgument if a certificate or a key cannot be used. */
 export function prepareTls(options: TlsOptions): PreparedTls {
   const { caPem, certPem, keyPem, skipVerify = false } = options;
-  const file = (name: string, pem: Uint8Array = new Uint8Array()): PemFile => ({
-    name,
-    bytes: Buffer.from(pem.buffer, pem.byteOffset, pem.byteLength),
-  });
+  const file = (name: string, pem: Uint8Array | string = ""): PemFile => ({ name, bytes: Buffer.from(pem) });
   try {
-    const trust = caPem && trustIn(file("caPem", caPem));
+    const trust = caPem === undefined ? undefined : trustIn(file("caPem", caPem));
     const isPair = certPem !== undefined || keyPem !== undefined;
     const pair = isPair ? readKeyPair(file("certPem", certPem), file("keyPem", keyPem)) : undefined;
     // With `skipVerify` the CAs are not needed, and reading them takes time.

@@ -1,13 +1,28 @@
 /** The auth token of a client. It is fetched at the first call, and again when a server rejects it. */
-import { AuthError, GrpcCode } from "../errors.js";
-import type { AuthOptions } from "../options.js";
+import { AuthDefinition } from "../../gen/etcdserver.js";
+import {
+  AuthError,
+  type AuthProblem,
+  GrpcCode,
+  isTokenProblem,
+  QuorateClientError,
+  unsentError,
+} from "../errors.js";
+import { clientLimits } from "../limits.js";
+import type { AuthOptions, Secret } from "../options.js";
+import { awaitWithin, deadlineAfter } from "./call.js";
+import type { CallTarget } from "./call-target.js";
+import type { ClientMethod, Connection } from "./connection.js";
+import { isHeaderValue } from "./headers.js";
+import { clientMethod } from "./method.js";
 
-/** Requests a token from the cluster. The result is undefined if authentication is not enabled there. */
-type Authenticate = (user: string, password: string) => Promise<string | undefined>;
+const authenticateMethod = clientMethod(AuthDefinition, "authenticate", "read");
+
+type UsedToken = Pick<CallTarget, "token" | "hasToken">;
 
 /** Errors: `AuthError` if the token cannot be sent in a header. The message does not contain the token. */
 function checkToken(token: string): void {
-  if (/^[ -~]*$/.test(token)) return;
+  if (isHeaderValue(token)) return;
   const text = "the auth token contains a line end or another character that cannot be sent";
   throw new AuthError(GrpcCode.InvalidArgument, text, undefined, "unusable-token");
 }
@@ -17,38 +32,62 @@ export class TokenSource {
   /** The last fetch that has returned a token. */
   private fetched: Promise<string | undefined> | undefined;
 
-  /** Errors: `AuthError` for a fixed token that cannot be sent. */
+  /** `timeoutMs` limits a login, and a function that gives a password or a token. Errors: `AuthError` for a fixed token that cannot be sent. */
   constructor(
     private readonly auth: AuthOptions | undefined,
-    private readonly authenticate: Authenticate,
+    private readonly timeoutMs: number,
+    private readonly connection: Pick<Connection, "unary">,
   ) {
-    if (auth !== undefined && "token" in auth) checkToken(auth.token);
+    if (auth === undefined || !("token" in auth) || typeof auth.token === "function") return;
+    checkToken(auth.token);
+    this.pending = this.fetched = Promise.resolve(auth.token);
   }
 
   /** Returns the token to send, or undefined for none. Calls that arrive during a fetch share that fetch. */
   get(): Promise<string | undefined> {
     if (this.auth === undefined) return noToken;
-    this.pending ??= "token" in this.auth ? Promise.resolve(this.auth.token) : this.fetch(this.auth);
+    this.pending ??= this.fetch(this.auth);
     return this.pending;
   }
 
-  /** Works like `get`, but returns `noToken` where `get` would log in. */
-  withoutLogin(): Promise<string | undefined> {
-    if (this.auth === undefined || "token" in this.auth) return this.get();
+  /** Works like `get`, but a login has no token, and a probe fetches none. */
+  forCall({ path, isProbe }: Pick<ClientMethod<never, unknown>, "path" | "isProbe">): CallTarget["token"] {
+    if (path === authenticateMethod.path) return noToken;
+    if (isProbe !== true) return this.get();
     return this.pending !== undefined && this.pending === this.fetched ? this.pending : noToken;
   }
 
-  /** Drops a token that a server rejected. Returns false if no other token can be fetched. */
-  renew(refused: Promise<string | undefined>): boolean {
-    if (this.auth === undefined || "token" in this.auth) return false;
-    if (this.pending === refused) this.pending = undefined;
+  /**
+   * Returns true if a call that the server refused may succeed with a new token. It had no effect, so that even a
+   * write may be sent again. `refusals`: how often it was refused. Errors: those of the login.
+   */
+  async hasOther(problem: AuthProblem, refused: UsedToken, refusals: number): Promise<boolean> {
+    // A caller with only a certificate is refused if users change during its call.
+    if (refused.token === noToken) return problem === "old-token";
+    if (!refused.hasToken) return this.renew(problem, refused) && (await this.get()) !== undefined;
+    // Requests about a user without a name get that answer whatever the token is, and a program may only have bad tokens.
+    const mayLast = problem === "no-user-name" || "token" in this.auth!;
+    return !(mayLast && refusals > clientLimits.clientTokenRefusalsMax) && this.renew(problem, refused);
+  }
+
+  /** Makes later calls use another token than `refused`. Returns false if there is none, or if it would not help. */
+  renew(problem: AuthProblem, refused: UsedToken): boolean {
+    const { auth } = this;
+    if (auth === undefined || ("token" in auth && typeof auth.token !== "function")) return false;
+    // Authentication was off at the last login. The server now takes the caller for nobody, or for the user named
+    // in its certificate.
+    const isStranger = !refused.hasToken && (problem === "permission-denied" || problem === "user-not-found");
+    if (!isStranger && !isTokenProblem(problem)) return false;
+    if (this.pending === refused.token) this.pending = undefined;
     return true;
   }
 
-  private fetch(auth: Extract<AuthOptions, { readonly user: string }>): Promise<string | undefined> {
+  private fetch(auth: AuthOptions): Promise<string | undefined> {
     const logIn = async (): Promise<string | undefined> => {
-      const password = typeof auth.password === "string" ? auth.password : auth.password();
-      const token = await this.authenticate(auth.user, password);
+      const token =
+        "token" in auth
+          ? await this.reveal("token", auth.token)
+          : await this.authenticate(auth.user, await this.reveal("password", auth.password));
       if (token === undefined) return undefined;
       checkToken(token);
       this.fetched = fetched;
@@ -60,6 +99,32 @@ export class TokenSource {
       if (this.pending === fetched) this.pending = undefined;
     });
     return fetched;
+  }
+
+  /** Undefined if authentication is not enabled. */
+  private async authenticate(name: string, password: string): Promise<string | undefined> {
+    try {
+      const options = { timeoutMs: this.timeoutMs };
+      return (await this.connection.unary(authenticateMethod, { name, password }, options)).token;
+    } catch (error) {
+      if (error instanceof AuthError && error.problem === "not-enabled") return undefined;
+      throw error;
+    }
+  }
+
+  /** A store of secrets can be down like a member. So a failure is Unavailable, after which watches and leases try again. */
+  private async reveal(name: string, secret: Secret): Promise<string> {
+    if (typeof secret !== "function") return secret;
+    const given = (async () => secret())();
+    const text: unknown = await awaitWithin(given, deadlineAfter(this.timeoutMs), undefined).catch(
+      (error) => {
+        const isLate = error instanceof QuorateClientError && error.code === GrpcCode.DeadlineExceeded;
+        const reason = isLate ? `has not returned within ${this.timeoutMs} ms` : `has failed: ${error}`;
+        throw unsentError(GrpcCode.Unavailable, `the function auth.${name} ${reason}`, error);
+      },
+    );
+    if (typeof text === "string") return text;
+    throw unsentError(GrpcCode.InvalidArgument, `the function auth.${name} must return a string`);
   }
 }
 

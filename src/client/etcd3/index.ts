@@ -71,6 +71,8 @@ export class Etcd3 extends Namespace {
     const { rootCertificate: caPem, privateKey: keyPem, certChain: certPem } = credentials ?? {};
     const client = connect({
       endpoints: typeof hosts === "string" ? [hosts] : hosts,
+      // As in the package etcd3.
+      learnEndpoints: false,
       tls: credentials && { caPem, keyPem, certPem },
       auth: auth && { user: auth.username, password: auth.password },
       timeouts: { dialMs: dialTimeout },

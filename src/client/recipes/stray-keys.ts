@@ -142,7 +142,7 @@ export class StrayKeys {
       return client.kv.get(zeroByte, options).then(() => true, isRefusal);
     };
     this.isSettling = true;
-    const answers = await Promise.all(client.endpoints.map(isAwake));
+    const answers = await Promise.all(client.knownEndpoints.map(isAwake));
     this.isSettling = false;
     if (!answers.includes(false)) for (const request of open) request.untilMs = soonMs();
   }

@@ -40,7 +40,11 @@ export function serverPorts({ connect: options, dataDir, logFile }: StandbySetti
   );
   return {
     connect: (endpoints, access = "replication") =>
-      connect({ endpoints, ...(access === "replication" ? options : { tls: options.tls }) }),
+      connect({
+        endpoints,
+        learnEndpoints: false,
+        ...(access === "replication" ? options : { tls: options.tls }),
+      }),
     openLog: async () => {
       await rm(logFile, { force: true });
       return PartLog.open(logFile);

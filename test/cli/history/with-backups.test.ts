@@ -1,5 +1,7 @@
 /** If these fail, the commands pass an incomplete history off as whole, give useless advice, or write the keys of others into a namespace. */
+import { once } from "node:events";
 import { cp, readdir, readFile, writeFile } from "node:fs/promises";
+import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { startProxy } from "../../extensions/proxy/start-proxy.js";
@@ -52,6 +54,23 @@ test("history succeeds if revisions are merely older than the oldest backup", as
   const member = await server({ dataDir, backupDir });
   await expect.poll(() => typed(member, "history key")).toContain("they begin after that");
   expect(await typed(member, "history key")).toMatch(/^0 /);
+});
+
+test("through a proxy, nothing dials the URL that it advertises, and `clients` names the cause", async () => {
+  const member = await server({ auditLog: join(await tempPathForTest("audit"), "audit.log") });
+  await member.client().kv.put("key", "1");
+  let dials = 0;
+  await using advertised = createServer((socket) => {
+    dials++;
+    socket.destroy();
+  });
+  await once(advertised.listen(0, "127.0.0.1"), "listening");
+  const url = `127.0.0.1:${(advertised.address() as AddressInfo).port}`;
+  const proxy = await startProxy([`--endpoints=${member.endpoint}`, `--advertise-client-url=${url}`]);
+  onTestFinished(async () => void (await proxy.process.kill()));
+  expect(await typed(proxy, "history key")).toMatch(/^0 .*created key\n.*that the proxy hides was not read/s);
+  expect(await typed(proxy, "clients")).toMatch(/^1 Error: this endpoint is a proxy/);
+  expect(dials).toBe(0);
 });
 
 test("through a proxy with a namespace, even named backups are not read", async () => {

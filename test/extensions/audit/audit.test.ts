@@ -97,7 +97,7 @@ beforeAll(async () => {
   await member.healthy();
   const clients: QuorateClient[] = [];
   await useMember((auth) => {
-    clients.push(connect({ endpoints: [member.endpoint], auth }));
+    clients.push(connect({ endpoints: [member.endpoint], learnEndpoints: false, auth }));
     return clients.at(-1)!;
   }, member.url(""));
   await Promise.all(clients.map((client) => client.close()));

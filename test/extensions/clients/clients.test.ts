@@ -148,3 +148,14 @@ test.each([
     error: expect.stringContaining(error),
   });
 });
+
+test("a lease counts for the stream that keeps it alive, also after another connection has renewed it once", async () => {
+  await using server = await startServer();
+  const [keeper, visitor] = [server.client(), server.client()];
+  let renewals = 0;
+  await using lease = await keeper.leases.keep(2, { onRenewed: () => renewals++ });
+  await expect.poll(() => renewals).toBeGreaterThan(0);
+  await visitor.leases.keepAliveOnce(lease.id);
+  const leases = async () => (await keeper.clients.list()).clients.map((client) => client.leases);
+  await expect.poll(leases).toEqual([1, 0]);
+});

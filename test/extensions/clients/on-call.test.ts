@@ -37,7 +37,11 @@ test("why names a frozen watcher that is 48 MB behind, and its advice closes the
   const shop = await cluster.addApp("shop");
   const [asRoot, asShop] = [flagsOf(cluster.root), flagsOf(shop)];
   const [caPem, certPem, keyPem] = [shop.ca, shop.cert, shop.key].map((file) => readFileSync(file));
-  await using writer = connect({ endpoints: [first], tls: { caPem, certPem, keyPem } });
+  await using writer = connect({
+    endpoints: [first],
+    learnEndpoints: false,
+    tls: { caPem, certPem, keyPem },
+  });
 
   await writer.kv.put("shop/first", "1");
   const watch = ["watch", "shop/", "--prefix", "--rev=1", `--endpoints=${second}`, ...asShop];

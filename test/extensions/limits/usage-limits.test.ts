@@ -26,7 +26,11 @@ const cluster = forAllTests(
   "destroy",
 );
 beforeAll(async () => {
-  const root = connect({ endpoints: [...cluster.endpoints], auth: { user: "root", password: "pw" } });
+  const root = connect({
+    endpoints: [...cluster.endpoints],
+    learnEndpoints: false,
+    auth: { user: "root", password: "pw" },
+  });
   for (const name of ["root", "app"]) {
     await root.auth.userAdd(name, { password: "pw" });
     await root.auth.roleAdd(name);
@@ -35,7 +39,10 @@ beforeAll(async () => {
   await root.auth.roleGrantPermission("app", "readwrite", "app/", { prefix: true });
   await root.auth.enable();
   const auth = { user: "app", password: "pw" };
-  clients.push(root, ...cluster.endpoints.map((endpoint) => connect({ endpoints: [endpoint], auth })));
+  clients.push(
+    root,
+    ...cluster.endpoints.map((endpoint) => connect({ endpoints: [endpoint], learnEndpoints: false, auth })),
+  );
 });
 afterAll(() => Promise.all(clients.map((client) => client.close())));
 

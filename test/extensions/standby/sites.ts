@@ -40,7 +40,7 @@ export function clientOf(
   endpoints: readonly string[],
   options: Omit<ConnectOptions, "endpoints"> = {},
 ): QuorateClient {
-  const client = connect({ balance: "ordered", ...options, endpoints });
+  const client = connect({ balance: "ordered", learnEndpoints: false, ...options, endpoints });
   onTestFinished(() => client.close());
   return client;
 }

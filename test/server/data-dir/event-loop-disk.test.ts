@@ -62,7 +62,12 @@ async function check(tracer: string): Promise<void> {
     certPem: readFileSync(server.cert),
     keyPem: readFileSync(server.key),
   };
-  const client = connect({ endpoints: [clientUrl(first!)], tls, timeouts: { callMs: patienceMs } });
+  const client = connect({
+    endpoints: [clientUrl(first!)],
+    learnEndpoints: false,
+    tls,
+    timeouts: { callMs: patienceMs },
+  });
   onTestFinished(() => client.close());
   // More than a segment of the write-ahead log, in files of large blocks.
   let revision = 0n;

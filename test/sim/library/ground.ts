@@ -34,7 +34,7 @@ export function clientIn(site: SiteName, { world, options, clients }: Ground, me
   const { a, b } = world.clusters;
   const endpoints = options.faults.includes("change") ? [...a.urls, ...b.urls] : a.urls;
   const dial = dialFrom(site, world.wires, { isEtcd: options.faults.includes("etcd"), meter });
-  const client = new QuorateClient(new GrpcConnection({ endpoints }, dial), endpoints);
+  const client = new QuorateClient(new GrpcConnection({ endpoints, learnEndpoints: false }, dial), endpoints);
   clients.push(client);
   return client;
 }

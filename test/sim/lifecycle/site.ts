@@ -99,7 +99,8 @@ export class Site {
     call: (client: QuorateClient) => Promise<Answer>,
   ): Promise<Answer | undefined> {
     const { connect } = await this.library;
-    if (!this.clients.has(host)) this.clients.set(host, connect({ endpoints: [host.clientUrl] }));
+    if (!this.clients.has(host))
+      this.clients.set(host, connect({ endpoints: [host.clientUrl], learnEndpoints: false }));
     return call(this.clients.get(host)!).catch((error: Error) => {
       this.world.trace.detail(`${host.label} fails a call: ${error.message}`);
       return undefined;

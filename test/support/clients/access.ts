@@ -3,14 +3,15 @@ import type { ConnectOptions } from "../../../src/client/index.js";
 import { clientEndpoint, type MemberPlan } from "../processes/cluster.js";
 import { readClient } from "./http-get.js";
 
-export type Access = Pick<ConnectOptions, "endpoints" | "tls" | "auth">;
+export type Access = Pick<ConnectOptions, "endpoints" | "learnEndpoints" | "tls" | "auth">;
 
-/** How clients reach these members of one cluster. */
+/** How clients reach these members of one cluster, and no others. */
 export function accessTo(members: readonly MemberPlan[]): Access {
   const [{ tls } = {}] = members;
   const files = tls && readClient(tls);
   return {
     endpoints: members.map(clientEndpoint),
+    learnEndpoints: false,
     tls: files && { caPem: files.ca, certPem: files.cert, keyPem: files.key },
   };
 }
@@ -32,13 +33,15 @@ export interface Credentials {
 export function credentialsOf({ tls, auth }: Access): Credentials {
   const { caPem, certPem, keyPem } = (typeof tls === "function" ? tls() : tls) ?? {};
   const { user, password } = auth !== undefined && "user" in auth ? auth : { user: "", password: "" };
-  const text = (pem: Uint8Array | undefined): string =>
+  const text = (pem: Uint8Array | string | undefined): string =>
     pem === undefined ? "" : Buffer.from(pem).toString();
+  const current = typeof password === "function" ? password() : password;
+  if (typeof current !== "string") throw new Error("a foreign client needs its password at once");
   return {
     caPem: text(caPem),
     certPem: text(certPem),
     keyPem: text(keyPem),
     user,
-    password: typeof password === "function" ? password() : password,
+    password: current,
   };
 }

@@ -1,9 +1,10 @@
 /** `user`: manages users, their passwords and their roles. */
 
+import { splitUser } from "../../../base/etcd/user-and-password.js";
 import { type FlagSpec, secretFlag, switchFlag } from "../../../base/flags/flag-spec.js";
 import type { FlagValues } from "../../../base/flags/flag-values.js";
 import type { NewUserOptions } from "../../../client/index.js";
-import { givenPassword, newPassword, splitUser } from "../../ask-password.js";
+import { givenPassword, newPassword } from "../../ask-password.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../../command.js";
 import { badArguments, twoArguments } from "../../failure.js";
 import type { CliHost } from "../../host.js";

@@ -12,7 +12,15 @@ import type { ConnectedClient } from "../../../client/index.js";
 import { lagText } from "../../../diagnosis/watcher-problems.js";
 import { hostOf } from "../../../loop/client.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../../command.js";
-import { badArguments, CliExit, cliError, ExitCode, failureText, isDenial, onlyArgument } from "../../failure.js";
+import {
+  badArguments,
+  CliExit,
+  cliError,
+  ExitCode,
+  failureText,
+  isDenial,
+  onlyArgument,
+} from "../../failure.js";
 import { askMembers, type ListedMember, membersOf } from "../../members.js";
 import type { Session } from "../../session.js";
 
@@ -115,7 +123,9 @@ async function namedMembers(session: Session): Promise<readonly ListedMember[]> 
 function chosenMembers(members: readonly ListedMember[], flags: FlagValues): readonly ListedMember[] {
   if (!flags.isGiven("member")) return members;
   const wanted = flags.text("member");
-  const chosen = members.filter(({ name, identity }) => wanted === name || wanted === hexId(identity!.memberId));
+  const chosen = members.filter(
+    ({ name, identity }) => wanted === name || wanted === hexId(identity!.memberId),
+  );
   if (chosen.length === 0) throw badArguments(`no member has the name or ID ${JSON.stringify(wanted)}`);
   return chosen;
 }

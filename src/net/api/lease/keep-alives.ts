@@ -128,7 +128,7 @@ class KeepAlives implements RequestTaker<LeaseId> {
     return caller instanceof Promise ? caller.then((late) => this.renew(id, late)) : this.renew(id, caller);
   }
 
-  /** For `quorate clients`. A lookup by a lease's ID would add a tenth to the CPU time, so a stream with one lease notes it once. */
+  /** `quorate clients` shows the holder. A lookup by a lease's ID would add a tenth to the CPU time, so a stream with one lease notes it once. */
   private noteHolder(id: LeaseId): void {
     const { connection, holders } = this;
     if (connection === undefined) return;

@@ -127,6 +127,7 @@ export class Release {
   connect(options: Partial<ConnectOptions> = {}): QuorateClient {
     const { cert, key } = this.clientKeys;
     const client = connect({
+      learnEndpoints: false,
       endpoints: [`${this.service}:2379`],
       tls: { caPem: this.cas.client.ca, certPem: cert, keyPem: key, serverName: this.service },
       auth: root,

@@ -1,10 +1,10 @@
 /** When a client gives a member up. Too late, and its calls fail; too early, and a busy cluster has its clients move all the time. */
-import "../support/vitest/own-modules.js";
+import "../../support/vitest/own-modules.js";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { pause } from "../../src/base/timers.js";
-import type { EndpointChannel } from "../../src/client/connection/endpoint-channel.js";
-import { SilenceMonitor } from "../../src/client/connection/silence-monitor.js";
-import { advanceAlone } from "../support/vitest/advance-alone.js";
+import { pause } from "../../../src/base/timers.js";
+import type { EndpointChannel } from "../../../src/client/connection/endpoint-channel.js";
+import { SilenceMonitor } from "../../../src/client/connection/silence-monitor.js";
+import { advanceAlone } from "../../support/vitest/advance-alone.js";
 
 beforeEach(() => {
   vi.useFakeTimers();

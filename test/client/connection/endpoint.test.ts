@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { parseEndpoint } from "../../src/client/connection/endpoint.js";
-import { type ConnectOptions, connect } from "../../src/client/index.js";
+import { parseEndpoint } from "../../../src/client/connection/endpoint.js";
+import { type ConnectOptions, connect } from "../../../src/client/index.js";
 
 const local = { host: "127.0.0.1", port: 2379 };
 const socket = { path: "/tmp/etcd.sock" };

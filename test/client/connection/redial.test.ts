@@ -1,11 +1,11 @@
 /** If these fail, a client whose load balancer has chosen a backend that is gone waits for its connect timeout. */
-import "../support/vitest/own-modules.js";
+import "../../support/vitest/own-modules.js";
 import type { NetConnectOpts, Socket } from "node:net";
 import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
-import { newMessage } from "../../src/base/protobuf/new-message.js";
-import { connect } from "../../src/client/index.js";
-import { RangeResponse } from "../../src/gen/etcdserver.js";
-import { startFakeServer } from "./fake-server.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
+import { connect } from "../../../src/client/index.js";
+import { RangeResponse } from "../../../src/gen/etcdserver.js";
+import { startFakeServer } from "../fake-server.js";
 
 /** A socket gets no answer until the test lets it through. */
 const dialed = vi.hoisted(() => [] as { socket: Socket; letThrough(): void }[]);

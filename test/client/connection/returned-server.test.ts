@@ -1,9 +1,9 @@
 /** A server goes away and comes back without its data, as one in a container without a volume. Nobody may wait in silence. */
 import { once } from "node:events";
 import { expect, test } from "vitest";
-import { connect, WatchCanceledError } from "../../src/client/index.js";
-import { Election, Mutex, openSession, Services } from "../../src/client/recipes/index.js";
-import { startServer } from "../../src/embedded/testing.js";
+import { connect, WatchCanceledError } from "../../../src/client/index.js";
+import { Election, Mutex, openSession, Services } from "../../../src/client/recipes/index.js";
+import { startServer } from "../../../src/embedded/testing.js";
 
 test("watches, locks, elections and entries of services notice that their store is gone, and go on", async () => {
   const first = await startServer();

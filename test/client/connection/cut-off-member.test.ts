@@ -1,8 +1,8 @@
 /** A member that is cut off from the others must not keep its clients: the others still serve. */
 import { beforeEach, expect, test } from "vitest";
-import { Election, Mutex, openSession } from "../../src/client/recipes/index.js";
-import { startCluster } from "../../src/embedded/testing.js";
-import { forEachTest } from "../support/vitest/fixtures.js";
+import { Election, Mutex, openSession } from "../../../src/client/recipes/index.js";
+import { startCluster } from "../../../src/embedded/testing.js";
+import { forEachTest } from "../../support/vitest/fixtures.js";
 
 /** For a call at a member that serves: the others may have to elect a leader first. */
 const patient = { timeoutMs: 30_000 };

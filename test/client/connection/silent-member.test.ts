@@ -1,12 +1,12 @@
 /** A frozen member keeps its connections open. Its clients must not wait for their deadlines, and must not send a write twice. */
 import { beforeEach, expect, onTestFinished, test } from "vitest";
-import { newMessage } from "../../src/base/protobuf/new-message.js";
-import { connect, type QuorateClient } from "../../src/client/index.js";
-import { startServer } from "../../src/embedded/testing.js";
-import { AuthenticateResponse, RangeResponse } from "../../src/gen/etcdserver.js";
-import { forAllTests } from "../support/vitest/fixtures.js";
-import { type BreakingProxy, startProxy } from "./breaking-proxy.js";
-import { startFakeServer } from "./fake-server.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
+import { connect, type QuorateClient } from "../../../src/client/index.js";
+import { startServer } from "../../../src/embedded/testing.js";
+import { AuthenticateResponse, RangeResponse } from "../../../src/gen/etcdserver.js";
+import { forAllTests } from "../../support/vitest/fixtures.js";
+import { type BreakingProxy, startProxy } from "../breaking-proxy.js";
+import { startFakeServer } from "../fake-server.js";
 
 const invalidToken = { code: 16, details: "etcdserver: invalid auth token" };
 

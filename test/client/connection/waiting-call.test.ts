@@ -1,9 +1,9 @@
 /** A call for a lock has no deadline. It must not wait for ever at a member that cannot answer it any more. */
-import "../support/vitest/own-modules.js";
+import "../../support/vitest/own-modules.js";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { whileServing } from "../../src/client/connection/waiting-call.js";
-import { GrpcCode } from "../../src/client/errors.js";
-import { clientLimits } from "../../src/client/limits.js";
+import { whileServing } from "../../../src/client/connection/waiting-call.js";
+import { GrpcCode } from "../../../src/client/errors.js";
+import { clientLimits } from "../../../src/client/limits.js";
 
 beforeEach(() => {
   vi.useFakeTimers();
