@@ -1,6 +1,6 @@
 # Three members on one machine, to try the image: docker compose -f examples/compose.yaml up
 #
-# Load the image first (docs/operate/running.md). Clients on this machine use 127.0.0.1:2379, 127.0.0.1:2381 and 127.0.0.1:2382.
+# Load the image first (docs/start/install.md). Clients on this machine use 127.0.0.1:2379, 127.0.0.1:2381 and 127.0.0.1:2382.
 # For production, with TLS, authentication and backups, follow docs/operate/compose.md.
 name: quorate
 

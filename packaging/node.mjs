@@ -6,7 +6,7 @@ import { verify } from "./checksum.mjs";
 
 const version = "26.15.1";
 
-/** The newest release with long-term support. It needs glibc 2.28, as `debian/control` and `docs/start/install.md` say. */
+/** The newest release with long-term support. It needs glibc 2.28, as `debian/control` and `docs/reference/packages.md` say. */
 export const packagedNode = {
   version,
   major: Number.parseInt(version, 10),

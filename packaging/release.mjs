@@ -1,6 +1,6 @@
 /**
  * `npm run release`: makes all files of a release in `dist/release/`, for each architecture. Their bytes depend on the commit alone: the
- * build runs in an export of it, with newly installed packages and the pinned Node.js. docs/start/install.md says what the host needs.
+ * build runs in an export of it, with newly installed packages and the pinned Node.js. docs/reference/packages.md says what the host needs.
  */
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, realpathSync, rmSync } from "node:fs";

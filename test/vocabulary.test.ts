@@ -1,6 +1,6 @@
 /**
  * Keeps retired phrases out of the manual, the help texts and the sources. Readers search for the field's terms
- * (docs/concepts/glossary.md), and do not find a paraphrase. Help texts are checked twice: in the sources, and in the pages of
+ * (docs/reference/glossary.md), and do not find a paraphrase. Help texts are checked twice: in the sources, and in the pages of
  * docs/reference that are generated from them.
  */
 import { readdirSync, readFileSync } from "node:fs";
@@ -76,6 +76,7 @@ test("the documents use the field's terms", () => {
     "CHANGELOG.md",
     "CONTRIBUTING.md",
     "SECURITY.md",
+    "packaging/chart/README.md",
     ...["docs", "src", "cluster-test"].flatMap((folder) => filesIn(folder, /\.md$/)),
   ];
   const retired = [...retiredEverywhere, ...retiredInDocuments];

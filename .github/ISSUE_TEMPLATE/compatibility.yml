@@ -4,7 +4,7 @@ labels: [bug]
 body:
   - type: markdown
     attributes:
-      value: docs/migrate/differences.md lists the intended differences.
+      value: docs/reference/compatibility.md lists the intended differences.
   - type: input
     id: versions
     attributes:

@@ -1,6 +1,6 @@
 # Three members, each on a node of its own: kubectl apply -f quorate.yaml
 #
-# Put the image into your registry first, and write its name here (docs/operate/running.md). Clients in the cluster use
+# Put the image into your registry first, and write its name here (docs/start/install.md). Clients in the cluster use
 # http://quorate:2379. For five members, change both "size" and "replicas".
 # If policies of your own limit who reaches the members, leave out the NetworkPolicy: it admits all clients.
 #

@@ -1,6 +1,6 @@
 /**
- * Types the commands of docs/recover/backup.md on a cluster of three. If this fails, an operator who follows that page has no backup, or cannot
- * restore it.
+ * Types the manual's commands for backups and for a restore by hand, on a cluster of three. If this fails, an operator who follows them has no
+ * backup, or cannot restore it.
  */
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -14,7 +14,11 @@ import { clientEndpoint, planCluster, startMember } from "../support/processes/c
 import { requireOurBinary } from "../support/processes/server-binary.js";
 import { forAllTests } from "../support/vitest/fixtures.js";
 
-const page = "recover/backup.md";
+const [backupPage, rulesPage, restorePage] = [
+  "recover/backup.md",
+  "reference/backups.md",
+  "reference/manual-recovery.md",
+];
 const hosts = [1, 2, 3];
 /** Each attempt starts a process. */
 const patiently = { interval: 500, timeout: patienceMs };
@@ -75,10 +79,10 @@ function onHost(host: number, { text }: PageCommand): PageCommand {
 /** Follows the three steps of a restore, with the commands of this section in the second. */
 async function restore(heading: string): Promise<void> {
   await stopAll();
-  const commands = commandsOf(page, heading).filter(({ machine }) => machine !== undefined);
+  const commands = commandsOf(restorePage, heading).filter(({ machine }) => machine !== undefined);
   for (const host of hosts) await type(commands.map((command) => onHost(host, command)));
   await startCluster();
-  const check = commandsOf(page, "Restore a cluster").filter(({ machine }) => machine === undefined);
+  const check = commandsOf(restorePage, "Restore a cluster").filter(({ machine }) => machine === undefined);
   expect((await type(check)).match(/is healthy/g)).toHaveLength(hosts.length);
   for (const host of hosts) await rm(`${plan.members[host - 1]!.dataDir}.old`, { recursive: true });
 }
@@ -93,7 +97,7 @@ async function expectRestored(value: string, revisionSeen: bigint): Promise<void
 /** Resolves when the archive has the state that this flag of `snapshot restore` names. */
 async function archived(flag: string): Promise<void> {
   const probe = inDirectory("probe");
-  const text = `bin/etcdutl snapshot restore /mnt/backups ${flag} --data-dir ${probe}`;
+  const text = `quorate snapshot restore /mnt/backups ${flag} --data-dir ${probe}`;
   await expect.poll(() => type([{ machine: undefined, text }]), patiently).toContain("restored snapshot");
   await rm(probe, { recursive: true });
 }
@@ -102,14 +106,14 @@ test("the page restores a snapshot, restores a prefix, and recovers a point in t
   await startCluster();
   await using before = connectToCluster();
   await before.kv.put("app/config", "in the snapshot");
-  await type(commandsOf(page, "Save a snapshot"));
+  await type(commandsOf(backupPage, "Save a snapshot"));
   const lost = await before.kv.put("app/config", "after the snapshot");
   await expect
-    .poll(() => type(commandsOf(page, "Continuous backups")), patiently)
+    .poll(() => type(commandsOf(rulesPage, "Continuous backups")), patiently)
     .toMatch(/^quorate_backup_age_seconds \d/m);
   await restore("Restore a cluster");
   await expectRestored("in the snapshot", lost.header!.revision);
-  expect(await type(commandsOf(page, "Timelines"))).toContain("DIVERGED");
+  expect(await type(commandsOf(rulesPage, "Timelines"))).toContain("DIVERGED");
 
   // The restored cluster has kept its backup directory. Its first snapshot there lacks the next write.
   await using client = connectToCluster();
@@ -127,7 +131,7 @@ test("the page restores a snapshot, restores a prefix, and recovers a point in t
   examples.set("s3://backups/quorate --backup-identity-file backup-key.txt", inDirectory("backups"));
   const recipe = commandsOf("recover/undo.md", "Restore a prefix")
     .filter(({ text }) => text.startsWith("quorate"))
-    .map(({ machine, text }) => ({ machine, text: `bin/${text} --endpoints=http://10.0.0.1:2379` }));
+    .map(({ machine, text }) => ({ machine, text: `${text} --endpoints=http://10.0.0.1:2379` }));
   expect(await type(recipe)).toContain("create app/config");
   expect((await client.kv.get("app/config")).kvs[0]?.value.toString()).toBe("only in the log");
   await client.kv.delete("app/config");

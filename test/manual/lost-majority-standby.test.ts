@@ -1,5 +1,5 @@
 /**
- * Follows docs/recover/lost-quorum.md with a survivor that lags behind the standby. If this fails, an operator who follows that page
+ * Follows docs/reference/manual-recovery.md with a survivor that lags behind the standby. If this fails, an operator who follows that page
  * discards writes that `standby wait` has confirmed.
  */
 import { expect, onTestFinished, test } from "vitest";
@@ -49,7 +49,8 @@ test("the page keeps a confirmed write that only the standby has", async () => {
 
   const restarted = start(survivor);
   await succeeds(() => atSurvivor.maintenance.status());
-  const [compare] = commandsOf("recover/lost-quorum.md", "2. Compare");
+  const steps = commandsOf("reference/manual-recovery.md", "Lost quorum in any other cluster");
+  const compare = steps.find(({ text }) => text.includes(" standby "));
   const text = onPlan(compare!, plan).replace("10.1.0.1:2379", clientEndpoint(standby));
   const { stdout } = await runToEnd("bash", ["-c", `${text} -w json`]);
   const [own, theirs] = JSON.parse(stdout).status as { readonly revision: number }[];

@@ -1,13 +1,19 @@
 /**
- * Runs all commands of docs/recover/lost-quorum.md, in order, on a cluster that has lost its majority. If this fails, an operator who
- * follows that page in an emergency is stuck, or loses data.
+ * Runs the commands for a lost quorum in docs/reference/manual-recovery.md, in order, on a cluster that has lost its majority. If this fails,
+ * an operator who follows that page in an emergency is stuck, or loses data.
  */
 import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, expect, test } from "vitest";
 import { connect } from "../../src/client/index.js";
-import { commandsOf, onPlan, type PageCommand, placeOf } from "../support/manual/page-commands.js";
+import {
+  commandsOf,
+  onPlan,
+  type PageCommand,
+  placeOf,
+  startsMember,
+} from "../support/manual/page-commands.js";
 import { patienceMs } from "../support/patience.js";
 import { runToEnd, TestProcess } from "../support/processes/child-process.js";
 import { clientEndpoint, planCluster, startMember } from "../support/processes/cluster.js";
@@ -33,7 +39,7 @@ async function run(command: PageCommand): Promise<string> {
   const machine = command.machine === undefined ? undefined : placeOf(command.machine);
   const text = onPlan(command, plan);
   if (machine !== undefined) await running.get(machine)?.stop(patienceMs);
-  if (machine !== undefined && command.text.startsWith("bin/etcd ")) {
+  if (machine !== undefined && startsMember(command)) {
     const member = new TestProcess("bash", ["-c", `exec ${text}`]);
     running.set(machine, member);
     const ready = "ready to serve client requests";
@@ -70,7 +76,8 @@ test("the page brings a cluster back that has lost two of three members", async 
 
   let output = "";
   // This cluster has no standby (lost-majority-standby.test.ts).
-  const commands = commandsOf("recover/lost-quorum.md").filter(({ text }) => !text.includes(" standby "));
+  const steps = commandsOf("reference/manual-recovery.md", "Lost quorum in any other cluster");
+  const commands = steps.filter(({ text }) => !text.includes(" standby "));
   for (const command of commands) output += await run(command);
   expect(output).toContain("key/10");
   expect(output.match(/is healthy/g)).toHaveLength(3);

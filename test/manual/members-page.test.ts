@@ -3,7 +3,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { connect } from "../../src/client/index.js";
 import { deferred } from "../support/cleanup.js";
-import { commandsOf, onPlan } from "../support/manual/page-commands.js";
+import { commandsOf, onPlan, startsMember } from "../support/manual/page-commands.js";
 import { patienceMs } from "../support/patience.js";
 import { runToEnd, TestProcess } from "../support/processes/child-process.js";
 import { clientEndpoint, clientUrl, planCluster, startMember } from "../support/processes/cluster.js";
@@ -24,9 +24,9 @@ test("the page adds a fourth member, and removes the first one", async () => {
   await Promise.all(running.map((member) => member.healthy()));
   await client.kv.put("a", "1");
   const env = { ...process.env, ETCDCTL_ENDPOINTS: clientUrl(plan.members[1]!) };
-  for (const command of commandsOf("operate/members.md", "Add and remove members")) {
+  for (const command of commandsOf("reference/membership.md", "Add and remove members by hand")) {
     const text = onPlan(command, plan);
-    if (command.text.startsWith("bin/etcd ")) {
+    if (startsMember(command)) {
       processes.push(new TestProcess("bash", ["-c", `exec ${text}`]));
       continue;
     }

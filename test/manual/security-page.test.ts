@@ -1,9 +1,8 @@
 /** Runs the commands of the pages on security, each of which continues the one before. If this fails, a reader cannot close the cluster. */
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import { expect, test } from "vitest";
-import type { ProgramName } from "../../src/cli/host.js";
 import { run } from "../support/fakes/fake-host.js";
 import { freePorts } from "../support/network/ports.js";
 import { TestProcess } from "../support/processes/child-process.js";
@@ -38,12 +37,12 @@ test("each command of the page works, and the audit log then tells who did what"
       ),
   );
   const options = { cwd: folder.path };
-  await using server = new TestProcess(join(repositoryRoot, program!), flags, options);
+  await using server = new TestProcess(join(repositoryRoot, "bin", program!), flags, options);
   const environment: Record<string, string> = {};
   // The input answers the questions for a password. Starting a process for each command would take much longer.
-  const outputOf = async ([path, ...args]: readonly string[]): Promise<string> => {
-    const name = basename(path!) as ProgramName;
-    const outcome = await run(args, { program: name, environment, stdin: "password\npassword\n" });
+  const outputOf = async ([name, ...args]: readonly string[]): Promise<string> => {
+    expect(name).toBe("quorate");
+    const outcome = await run(args, { program: "quorate", environment, stdin: "password\npassword\n" });
     expect(outcome, args.join(" ")).toMatchObject({ exitCode: 0 });
     return String(outcome.out);
   };

@@ -7,11 +7,16 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { connect, type QuorateClient } from "../../src/client/index.js";
-import { commandsOf, type PageCommand } from "../support/manual/page-commands.js";
+import {
+  commandsOf,
+  type PageCommand,
+  startsMember,
+  withOurProgram,
+} from "../support/manual/page-commands.js";
 import { patienceMs } from "../support/patience.js";
 import { runToEnd, TestProcess } from "../support/processes/child-process.js";
 import { clientEndpoint, type MemberPlan, planCluster, startMember } from "../support/processes/cluster.js";
-import { repositoryRoot, requireOurBinary } from "../support/processes/server-binary.js";
+import { requireOurBinary } from "../support/processes/server-binary.js";
 import { forAllTests } from "../support/vitest/fixtures.js";
 
 const repeatPauseMs = 300;
@@ -34,7 +39,7 @@ afterAll(async () => {
 
 /** The command with the programs, addresses and directories of this test. */
 function adapted({ text }: PageCommand): string {
-  let here = text.replaceAll(/\bbin\//g, `${repositoryRoot}/bin/`);
+  let here = withOurProgram(text);
   for (const [at, address] of addresses.entries()) {
     const member = plan.members[at]!;
     here = here
@@ -51,7 +56,7 @@ async function type(heading: string, page = "failover"): Promise<string> {
   let output = "";
   for (const command of commandsOf(`recover/${page}.md`, heading)) {
     const text = adapted(command);
-    if (command.text.startsWith("bin/etcd ")) {
+    if (startsMember(command)) {
       running.set(
         plan.members[command.machine === undefined ? 2 : 1]!,
         new TestProcess("bash", ["-c", `exec ${text}`]),
@@ -90,7 +95,7 @@ test("the page starts a standby, runs a drill, and brings both sites through a f
   await startFirst("active");
   await first.kv.put("a", "1");
   await type("Start a standby", "standby");
-  expect(await type("Writes that must survive", "standby-clients")).toContain(
+  expect(await type("Writes that must survive", "standby")).toContain(
     "the standby has revision".toUpperCase(),
   );
   expect(await valueAt(second, "payment/17")).toBe("done");

@@ -1,4 +1,4 @@
-/** What docs/operate/authentication.md and docs/recover/lost-quorum.md promise to operators who cannot log in. */
+/** What docs/operate/authentication.md and docs/reference/manual-recovery.md promise to operators who cannot log in. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";

@@ -26,7 +26,7 @@ const advice: Record<PlainErrorCode, string> = {
   MemberExist:
     "The ID belongs to a current or removed member. Check `member list`, and add the member again if it is missing.",
   PeerURLExist:
-    "Choose another peer URL, or first [remove the member](../operate/members.md#replace-a-member) that has it.",
+    "Choose another peer URL, or first [remove the member](membership.md#add-and-remove-members-by-hand) that has it.",
   MemberNotEnoughStarted:
     "The change would leave no quorum of started members. Start or remove the unstarted ones first.",
   MemberBadURLs: "Give each peer URL with scheme, host and port, and without a path.",
@@ -67,7 +67,7 @@ const advice: Record<PlainErrorCode, string> = {
   UserEmpty: "Authentication is on, and the request has no token.",
   InvalidAuthToken: "Log in again.",
   AuthOldRevision: "Users or roles have changed. Log in again.",
-  NoLeader: "Try another member. If it lasts, see [lost quorum](../recover/lost-quorum.md).",
+  NoLeader: "Try another member. If it lasts, see [Recovery](../recover/recovery.md).",
   NotLeader: "Send the request to the leader.",
   Stopped: `Try another member. ${unknownOutcome}`,
   Timeout: unknownOutcome,
@@ -140,14 +140,14 @@ export const errorsPage = page(
   "Errors and exit codes",
   "## Errors of the API",
   `These are etcd's errors, with its texts and status codes. As in etcd, the Lock and Election services return them with the code Unknown.
-The other errors of our own [limits](limits.md) and of a [standby](../recover/standby-clients.md) are on those pages.`,
+The other errors of our own [limits](limits.md) and of a [standby](standby.md#clients) are on those pages.`,
   table(errorColumns, errors),
   "## Refusals for lack of memory",
   `The call had no effect, so a write is safe to repeat. \`quorate/client\` repeats it until its deadline. The exceptions are the Lock and Election
 services: they may have granted a lease or queued the caller before the refusal.`,
   table(errorColumns, refusals),
   "## Why a start waits",
-  `A [self-managed](../operate/self-managed.md) process that is no member yet refuses each call with the status Unavailable, and the call has no effect.
+  `A [self-managed](../operate/members.md) process that is no member yet refuses each call with the status Unavailable, and the call has no effect.
 The code is the \`reason\` in its log, in the metric \`quorate_start_waiting\`, and in a \`google.rpc.ErrorInfo\` of the domain \`start.quorate\` in the
 details of the status.`,
   reasonTable(reasons.wait),

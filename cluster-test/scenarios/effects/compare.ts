@@ -45,7 +45,7 @@ export async function findDifference(
   return await new Comparison(programs, version).run(seeds);
 }
 
-/** Both refuse, but we check the caller before the costly checks of a request (docs/migrate/differences.md). */
+/** Both refuse, but we check the caller before the costly checks of a request (docs/reference/compatibility.md). */
 function isCallerCheckedFirst(ours: Answer, etcds: Answer): boolean {
   return (
     /(user name is empty|permission denied|invalid auth token)$/.test(String(ours)) &&

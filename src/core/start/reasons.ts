@@ -43,7 +43,7 @@ export const reasons = {
     ],
     other_site: [
       "the state to restore names another site ({sites}), which may be the primary by now",
-      'If it is, let this site begin empty, and follow it (docs/operate/self-managed.md#flags-that-stay). If this site shall accept writes, start all with --restore-as-primary={revision} (with the Helm chart: add the key "as-primary" with that number to the Secret)',
+      'If it is, let this site begin empty, and follow it (docs/reference/membership.md#a-restore-beside-a-second-site). If this site shall accept writes, start all with --restore-as-primary={revision} (with the Helm chart: add the key "as-primary" with that number to the Secret)',
     ],
     two_clusters: [
       "members of different clusters answer: {members}",

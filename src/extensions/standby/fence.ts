@@ -1,5 +1,5 @@
 /**
- * The fencing rule (docs/recover/fencing.md): a site stops only for a later promotion (core/timelines/precedence.ts), heard from a site
+ * The fencing rule (docs/reference/standby.md): a site stops only for a later promotion (core/timelines/precedence.ts), heard from a site
  * on its own list. Beside that, a site that was restored to be a standby becomes one. probe.ts is how a site hears of others.
  */
 import type { EpochMs } from "../../base/brand.js";

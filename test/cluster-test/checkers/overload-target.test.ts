@@ -45,6 +45,7 @@ test("the short form says that it does not judge the p99", () => {
 
 test.each([
   ["operate/overload.md", /p99\s+of\s+their\s+writes\s+is\s+at\s+most\s+([\d.]+)\s+s\b/],
+  ["reference/overload.md", /at twice the capacity \| a p99 of at most ([\d.]+) s\b/],
   ["internals/fault-tests.md", /^\| p99 of the bystander's writes[^|]*\| ([\d.]+) s \|/m],
 ])("%s has the same figure", (page, sentence) => {
   const text = readFileSync(new URL(`../../../docs/${page}`, import.meta.url), "utf8");

@@ -90,7 +90,7 @@ test("a distant successor gets two round trips more, within the limit of the cal
   expect(waitsMs).toEqual([700, 300]);
 });
 
-/** `docs/operate/members.md` begins with it: a new member gets a vote, and then the leader is removed. */
+/** `docs/reference/membership.md` has these steps: a new member gets a vote, and then the leader is removed. */
 test("a change that only some members can decide goes to none of the others, even if they do not answer at once", async () => {
   const { control, asked } = leaderOf({ match: { 1: 9, 2: 7, 3: 7, 4: 9 }, answering: [4n] });
   await control.handOver((id) => id !== 4n);

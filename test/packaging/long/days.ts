@@ -37,7 +37,7 @@ export interface Day {
 }
 
 const systemd = (heading: string) => ["operate/systemd.md", heading] as const;
-const drills = (heading: string) => ["recover/drills.md", heading] as const;
+const recovery = (heading: string) => ["recover/recovery.md", heading] as const;
 
 const addressesOf = (hosts: readonly Host[]) => hosts.map(({ address }) => address);
 
@@ -246,7 +246,7 @@ const leak: Day = {
 
 const loseDirectory: Day = {
   title: "the directory is lost",
-  section: drills("The directory is lost"),
+  section: recovery("The directory is lost"),
   linesMax: 3,
   async run({ site, application, blocks, type }) {
     const expectUseless = await stealDirectory(site);
@@ -264,7 +264,7 @@ const loseDirectory: Day = {
 
 const loseHosts: Day = {
   title: "all hosts are lost, and the new ones have other addresses",
-  section: drills("All hosts are lost"),
+  section: recovery("All hosts are lost"),
   linesMax: 3,
   cost: "downtime and the newest writes",
   async run({ site, application, blocks, type }) {

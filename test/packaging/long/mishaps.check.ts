@@ -104,7 +104,7 @@ async function restores(parts: Parts): Promise<void> {
   );
   expect(failed).toMatchObject({ code: 1, stdout: expect.stringContaining("99999") });
   await expectNoSecrets(site);
-  await admin.run(scriptsOf("recover/drills.md", "All hosts are lost")[0]!);
+  await admin.run(scriptsOf("recover/recovery.md", "All hosts are lost")[0]!);
   await site.expectHealthy();
   await expectNoSecrets(site);
   await expectBackupsOpenWith(site, "backup-key.txt");

@@ -12,10 +12,10 @@ export interface Block {
   readonly shown?: string | undefined;
 }
 
-/** The sections of a page by their headings, without the introduction. */
+/** The sections and subsections of a page by their headings, without the introduction. */
 export function sectionsOf(page: string): ReadonlyMap<string, readonly Block[]> {
   const sections = readFileSync(join(repositoryRoot, "docs", page), "utf8")
-    .split(/^## /m)
+    .split(/^###? /m)
     .slice(1);
   return new Map(sections.map((text) => [text.split("\n")[0]!, blocksOf(text)]));
 }

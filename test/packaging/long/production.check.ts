@@ -1,5 +1,5 @@
 /**
- * Types docs/operate/systemd.md, docs/operate/compose.md and docs/recover/drills.md, with the packages, a real systemd, and a real Docker. If this fails, an operator
+ * Types docs/operate/systemd.md, docs/operate/compose.md and docs/recover/recovery.md, with the packages, a real systemd, and a real Docker. If this fails, an operator
  * who follows them gets no cluster, or does not get it back after the loss of a disk. days.check.ts types the sections that this file leaves out.
  *
  * The bucket is MinIO without TLS, timeouts are longer, and the upgrade of Compose installs the same release again.
@@ -16,32 +16,56 @@ import { expectNoSecrets } from "./inspection.js";
 import { type Block, scriptsOf, sectionsOf, typeBlocks } from "./pages.js";
 import { Site, useParts } from "./site.js";
 
-const [systemdPage, composePage, drillsPage] = [
+const [systemdPage, composePage, recoveryPage] = [
   "operate/systemd.md",
   "operate/compose.md",
-  "recover/drills.md",
+  "recover/recovery.md",
 ];
 const withoutSsh = "Without SSH";
 const composeKeys = "Revoke or rotate keys";
+const daySections = days.map(({ section: [, heading] }) => heading);
 
-/** The sections of a page that are no day. */
-function otherSections(page: string): readonly (readonly [string, readonly Block[]])[] {
-  const typedElsewhere = [withoutSsh, ...days.map(({ section }) => section[1])];
-  return [...sectionsOf(page)].filter(([heading]) => !typedElsewhere.includes(heading));
+/** Each drill of the page on recovery, with the section that recovers from it. */
+const drills = [
+  ["Delete a key", "Return to an earlier state"],
+  ["Erase one member", "One member loses its disk"],
+  ["Erase two members", "Two members lose their disks"],
+  ["Erase all members", "All members lose their disks"],
+] as const;
+
+/** The blocks of a page, without those of these sections. */
+function otherBlocks(page: string, ...leftOut: readonly string[]): readonly Block[] {
+  return [...sectionsOf(page)]
+    .filter(([heading]) => !leftOut.includes(heading))
+    .flatMap(([, blocks]) => blocks);
 }
 
-/** The page for Compose, and then the drills. Where both have a section, its blocks replace those for systemd. */
+/** The check of the backups, and then each drill and its recovery. The blocks of a section in `own` come before those for systemd. */
+function drillBlocks(own: ReadonlyMap<string, readonly Block[]> = new Map()): readonly Block[] {
+  expect(otherBlocks(recoveryPage, ...drills.flat(), ...daySections), "blocks that nothing types").toEqual(
+    [],
+  );
+  const sections = sectionsOf(recoveryPage);
+  const recoveries = drills.flatMap(([drill, recovery]) => [
+    ...sections.get(drill)!,
+    ...(own.get(recovery) ?? []),
+    ...sections.get(recovery)!,
+  ]);
+  return [...sectionsOf("recover/backup.md").get("Check the backups")!, ...recoveries];
+}
+
+function systemdBlocks(): readonly Block[] {
+  return [...otherBlocks(systemdPage, withoutSsh, ...daySections), ...drillBlocks()];
+}
+
 function composeBlocks(): readonly Block[] {
-  const [own, drills] = [sectionsOf(composePage), new Map(otherSections(drillsPage))];
-  const first = [...own].filter(([heading]) => !drills.has(heading) && heading !== composeKeys);
-  const recoveries = [...drills].flatMap(([heading, blocks]) => {
-    const position = blocks.findIndex(({ script }) => script.startsWith("# systemd"));
-    return blocks.toSpliced(position, 0, ...(own.get(heading) ?? []));
-  });
   const named = (text: string): string => text.replaceAll("10.0.0.", "m");
   return [
-    ...first.flatMap(([, blocks]) => blocks),
-    ...recoveries.map(({ script, shown }) => ({ script: named(script), shown: shown && named(shown) })),
+    ...otherBlocks(composePage, composeKeys, ...drills.flat()),
+    ...drillBlocks(sectionsOf(composePage)).map(({ script, shown }) => ({
+      script: named(script),
+      shown: shown && named(shown),
+    })),
   ];
 }
 
@@ -100,10 +124,7 @@ else {
       expect(named, line).not.toEqual([]);
       return named;
     };
-    await typeBlocks(
-      [systemdPage, drillsPage].flatMap(otherSections).flatMap(([, blocks]) => blocks),
-      hostsOf,
-    );
+    await typeBlocks(systemdBlocks(), hostsOf);
     await site.expectHealthy();
     await expectNoSecrets(site);
     // With a timeout, systemd would restart a member in the middle of a long restore, again and again.

@@ -86,7 +86,7 @@ export class Operator {
     return this.type(this.site.hosts[0]!, ["quorate", "member", ...words], this.site.endpoints);
   }
 
-  /** Restores all members of `site` from the backup directory, as backup.md says. Throws Violation if it silently gets other data. */
+  /** Restores all members of `site` from the backup directory, as manual-recovery.md says. Throws Violation if it silently gets other data. */
   async restore(site: Site): Promise<void> {
     const { dice, copies, backups } = this.world;
     const archived = copies.in(backups);
@@ -126,7 +126,7 @@ export class Operator {
     site.start();
   }
 
-  /** members.md if a member serves, and lost-quorum.md otherwise. */
+  /** members.md if a member serves, and manual-recovery.md otherwise. */
   private async followManual(): Promise<void> {
     const { site, world } = this;
     world.trace.event("the operator opens the manual");

@@ -83,7 +83,7 @@ export class Disasters {
     await Promise.all([healed, this.checks.expectStopped(old, next, { canAskAtOnce: true })]);
   }
 
-  /** The primary loses its majority for good, and one member that may lag survives (docs/recover/lost-quorum.md). */
+  /** The primary loses its majority for good, and one member that may lag survives (docs/reference/manual-recovery.md). */
   private async force(old: SiteName, next: SiteName): Promise<void> {
     const { world, operator, chronicle, findings } = this.deps;
     const lost = world.clusters[old];

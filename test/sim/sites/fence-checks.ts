@@ -1,5 +1,5 @@
 /**
- * Judges the fence (docs/recover/fencing.md) from beside each site, as its clients and its monitoring see it. During a check the members
+ * Judges the fence (docs/reference/standby.md) from beside each site, as its clients and its monitoring see it. During a check the members
  * suffer no faults, and the link does not change.
  */
 import { startOf } from "../../../src/core/timelines/timelines.js";

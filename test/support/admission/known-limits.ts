@@ -1,4 +1,4 @@
-/** The harms that the product is known to do. Each has one sentence under "Limits" in docs/operate/overload.md. */
+/** The harms that the product is known to do. Each has one sentence under "Limits" in docs/reference/overload.md. */
 import { isDeepStrictEqual } from "node:util";
 import { type ClientPlan, type Conditions, type LoadCase, usualConditions } from "./load-case.js";
 import type { Harm } from "./never-worse.js";

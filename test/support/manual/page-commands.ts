@@ -30,11 +30,20 @@ export function placeOf(machine: string): number {
   return Number(machine.split(".").at(-1)) - 1;
 }
 
-/** The command with the programs of this repository, and with the addresses and directories of these members. */
+/** Whether the command runs a member, and so does not end by itself. */
+export function startsMember({ text }: PageCommand): boolean {
+  return text.startsWith("quorate server ");
+}
+
+/** The command line with this repository's `quorate` in place of an installed one. */
+export function withOurProgram(text: string): string {
+  return text.replaceAll(/(?<=^|&& )quorate /g, `${repositoryRoot}/bin/quorate `);
+}
+
+/** The command with the program of this repository, and with the addresses and directories of these members. */
 export function onPlan({ machine, text }: PageCommand, { members }: ClusterPlan): string {
-  return text
+  return withOurProgram(text)
     .replaceAll(/10\.0\.0\.(\d):2379/g, (_, place) => clientEndpoint(members[place - 1]!))
     .replaceAll(/10\.0\.0\.(\d):2380/g, (_, place) => `127.0.0.1:${members[place - 1]!.peerPort}`)
-    .replaceAll("/var/lib/quorate", machine === undefined ? "" : members[placeOf(machine)]!.dataDir)
-    .replaceAll(/\bbin\//g, `${repositoryRoot}/bin/`);
+    .replaceAll("/var/lib/quorate", machine === undefined ? "" : members[placeOf(machine)]!.dataDir);
 }

@@ -1,4 +1,4 @@
-/** What each client gets at a degraded or joining member. A changed cell changes docs/operate/degraded-members.md, "What clients see". */
+/** What each client gets at a degraded or joining member. A changed cell changes docs/reference/degraded-members.md, "What clients see". */
 import { expect, test } from "vitest";
 import { emptyBytes } from "../../../../src/base/bytes.js";
 import type { CallContext } from "../../../../src/http2/rpc.js";

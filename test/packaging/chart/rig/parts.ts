@@ -4,6 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from
 import { join } from "node:path";
 import { run } from "../../../support/made-once.js";
 import { buildPackages, findCommit, installSources } from "../../../support/processes/old-release.js";
+import { repositoryRoot } from "../../../support/processes/server-binary.js";
 import { lastRelease } from "../../../support/releases.js";
 import { condaTool } from "../../../support/tools/conda.js";
 import { cached, unpackedPackages } from "../../../support/tools/debian.js";
@@ -25,6 +26,7 @@ export async function collectParts(
   };
   const [bin, images, charts] = [folder("bin"), folder("images"), folder("charts")];
   for (const name of condaPrograms) symlinkSync(await condaTool(name), join(bin, name));
+  symlinkSync(join(repositoryRoot, "bin/quorate"), join(bin, "quorate"));
   for (const [name, packages] of Object.entries(builds)) {
     const file = (ending: string) =>
       join(packages, readdirSync(packages).find((name) => name.endsWith(ending))!);

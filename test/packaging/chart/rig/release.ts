@@ -81,9 +81,11 @@ export class Release {
     );
   }
 
-  /** Runs the block of commands in the manual that matches `words`. */
+  /** Runs the block of commands in the manual or the chart's README that matches `words`. */
   typeFromManual(words: string | RegExp, edit = (commands: string) => commands): Promise<string> {
-    const page = readFileSync(join(repositoryRoot, "docs/operate/kubernetes.md"), "utf8");
+    const page = ["docs/operate/kubernetes.md", "packaging/chart/README.md"]
+      .map((path) => readFileSync(join(repositoryRoot, path), "utf8"))
+      .join("");
     const blocks = page.match(/(?<=```sh\n)[^`]*/g)!.filter((block) => block.match(words));
     expect(blocks).toHaveLength(1);
     const commands = blocks[0]!.replaceAll(/quorate-\S+-chart\.tgz/g, chartOf("current"));
