@@ -58,8 +58,8 @@ test.each([
 });
 
 test("only the upgrade steps of later releases count", () => {
-  const steps = upgradeStepsAfter("0.6.1");
+  const steps = upgradeStepsAfter("0.6.0");
   expect(steps).toContain("`ETCD_JSON_CERT_AUTH=true`");
-  expect(steps).not.toContain("installs the package and the files over SSH");
-  expect(upgradeStepsAfter("0.7.0")).not.toContain("These steps lead from 0.6.0");
+  expect(steps).not.toContain("Unencrypted backups held live tokens");
+  expect(upgradeStepsAfter("0.7.0")).not.toContain("`ETCD_JSON_CERT_AUTH=true`");
 });
