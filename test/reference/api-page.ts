@@ -1,4 +1,4 @@
-/** docs/reference/api.md, from the methods that a member serves and the comments in proto/. */
+/** docs/reference/api.md, from the methods that a member serves and the services in proto/. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Member } from "../../src/member/contract.js";
@@ -9,21 +9,21 @@ import { anchor, code, codeList, fenced, page, plain, table } from "./markdown.j
 
 const ownPackage = "quorate.v1";
 const folder = join(import.meta.dirname, "../../proto");
-const source = readdirSync(folder)
-  .filter((name) => name.endsWith(".proto"))
+
+/** The services of our package. The generated descriptors have no comments. */
+const services = readdirSync(folder)
+  .filter((file) => file.endsWith(".proto"))
   .sort()
-  .map((name) => readFileSync(join(folder, name), "utf8"))
-  .filter((text) => text.includes(`package ${ownPackage};`))
-  .join("\n");
-
-/** The services, messages and enums of our package, by name. The generated descriptors have no comments. */
-const declarations = new Map(
-  [...source.matchAll(/^((?:\/\/.*\n)*)(service|message|enum) (\w+) \{(?:\}|[\s\S]*?^\})/gm)].map(
-    ([text, comment, kind, name]) => [name!, { text, comment: comment!, kind: kind! }],
-  ),
-);
-
-const prose = (comment: string): string => plain(comment.replace(/^ *\/\/ ?/gm, "").trim());
+  .map((file) => ({ file, source: readFileSync(join(folder, file), "utf8") }))
+  .filter(({ source }) => source.includes(`package ${ownPackage};`))
+  .flatMap(({ file, source }) =>
+    [...source.matchAll(/^((?:\/\/.*\n)*)service (\w+) \{[\s\S]*?^\}/gm)].map(([text, comment, name]) => ({
+      file,
+      name: name!,
+      comment: comment!,
+      rpcs: [...text.matchAll(/^ *rpc (\w+)\(/gm)].map(([, rpc]) => rpc!),
+    })),
+  );
 
 const permissions: Record<Extract<Permission<never>, string>, string> = {
   nothing: "none",
@@ -46,43 +46,26 @@ function methodCells(
 
 const methods = everyMethod({} as Member);
 
-/** The declarations of these types, and of those that they contain. */
-function typesText(names: readonly string[]): string {
-  const reached = new Set(names.filter((name) => declarations.has(name)));
-  for (const name of reached)
-    for (const [, type] of declarations.get(name)!.text.matchAll(/^ +(?:repeated |optional )?(\w+) \w+ =/gm))
-      if (declarations.has(type!)) reached.add(type!);
-  return [...reached].map((name) => declarations.get(name)!.text).join("\n\n");
-}
+const columns = ["RPC", "JSON path", "Permission"];
 
-function serviceSection(service: string): readonly string[] {
-  const { text, comment } = declarations.get(service)!;
-  const rpcs = [...text.matchAll(/((?: *\/\/.*\n)*) *rpc (\w+)\((.+?)\) returns \((.+?)\)/g)].map(
-    ([, about, name, ...types]) => {
-      const method = methods.find(({ path }) => path === `/${ownPackage}.${service}/${name}`);
-      if (method === undefined) throw new Error(`no member serves ${service}.${name}`);
-      const row = [...methodCells(method, name), types.map(code).join(" → "), prose(about!)];
-      return { row, types: method.json.length === 0 ? [] : types };
-    },
-  );
-  const types = typesText(rpcs.flatMap((rpc) => rpc.types));
+function serviceSection({ file, name, comment, rpcs }: (typeof services)[number]): readonly string[] {
+  const rows = rpcs.map((rpc) => {
+    const method = methods.find(({ path }) => path === `/${ownPackage}.${name}/${rpc}`);
+    if (method === undefined) throw new Error(`no member serves ${name}.${rpc}`);
+    return methodCells(method, rpc);
+  });
+  const purpose = plain(comment.replace(/^\/\/ ?/gm, ""));
   return [
-    `### ${service}`,
-    prose(comment),
-    table(
-      ["RPC", "JSON path", "Permission", "Messages", "Description"],
-      rpcs.map(({ row }) => row),
-    ),
-    types === "" ? "" : fenced(types, "proto"),
-  ].filter((block) => block !== "");
+    `### ${name}`,
+    `${purpose}The definitions are in [${code(file)}](../../proto/${file}).`,
+    table(columns, rows),
+  ];
 }
-
-const services = [...declarations].filter(([, { kind }]) => kind === "service").map(([name]) => name);
 
 export const apiPage = page(
   "API",
-  `A member serves gRPC and JSON on its client URLs. It has [etcd's RPCs](#rpcs-of-etcd) and [some of its own](#our-own-rpcs). The definitions are in
-\`proto/\`, and gRPC reflection is on. The permissions in the tables apply while authentication is enabled.`,
+  `A member serves gRPC and JSON on its client URLs. It has [etcd's RPCs](#rpcs-of-etcd) and [some of its own](#our-own-rpcs). This page has their paths, and the
+permissions that they need while authentication is on. The files in \`proto/\` describe each RPC and its messages, and gRPC reflection is on.`,
   "## JSON API",
   "`POST` the request as a JSON object to the path of its RPC. Paths, encoding and errors are those of etcd's gRPC gateway.",
   fenced(
@@ -112,13 +95,13 @@ curl -sN http://127.0.0.1:2379/v3/watch -d '{"create_request":{"key":"Z3JlZXRpbm
     ],
   ),
   "## Our own RPCs",
-  `The package \`${ownPackage}\` has the services ${services.map((name) => `[${name}](#${anchor(name)})`).join(", ")}.
+  `The package \`${ownPackage}\` has the services ${services.map(({ name }) => `[${name}](#${anchor(name)})`).join(", ")}.
 RPCs without a JSON path are internal to replication between clusters. Field names are stable and some predate the manual's terms: a \`history\` of
 the Standby service is a timeline, \`first\` is the primary, \`given_up\` are diverged writes, and \`rivals\` are other primaries.`,
   ...services.flatMap(serviceSection),
   "## RPCs of etcd",
   table(
-    ["RPC", "JSON path", "Permission"],
+    columns,
     methods.filter(({ path }) => !path.startsWith(`/${ownPackage}.`)).map((method) => methodCells(method)),
   ),
 );
