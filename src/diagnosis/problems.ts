@@ -260,7 +260,7 @@ function limitCommand(kind: string, name: Uint8Array): string {
 }
 
 const spaceAdvice =
-  "What takes the space: quorate size. If it is history, run quorate compact --keep 10m, or keep less. Otherwise delete keys and compact, or raise --quota-backend-bytes";
+  "What takes the space: quorate size. If it is history, run quorate compaction --keep 10m, or keep less. Otherwise delete keys and compact, or raise --quota-backend-bytes";
 
 function spaceProblems(members: readonly MemberView[], alarms: readonly Alarm[]): readonly Problem[] {
   const shares = members.map(({ status }) => (status?.quotaBytes ? status.usedBytes / status.quotaBytes : 0));

@@ -46,9 +46,9 @@ const kinds: Record<TroubleKind["$case"], readonly [ProblemCode, "reporter" | "n
   unknown: ["unknown", "reporter"],
 };
 
-/** The procedure with which docs/operate/space.md opens. `endpoint status` would show an old revision at a member that has paused. */
+/** The procedure of docs/operate/space.md. `endpoint status` would show an old revision at a member that has paused. */
 const fullDiskAdvice =
-  "1. Delete the keys that you do not need; quorate size shows what takes the space. 2. Run etcdctl compact with the revision from etcdctl get any -w fields. 3. If a member stays full, remove other files from its disk, or enlarge it. Writes and replication resume by themselves";
+  "1. Delete the keys that you do not need; quorate size shows what takes the space. 2. Run etcdctl compaction with the revision from etcdctl get any -w fields. 3. If a member stays full, remove other files from its disk, or enlarge it. Writes and replication resume by themselves";
 
 const peerUrlAdvice =
   "Stop no other member. If its peer flags have changed, as for TLS, restart it with the earlier ones: a new URL needs quorate member update first. Otherwise check DNS, which can lag for a minute, and the firewall";
