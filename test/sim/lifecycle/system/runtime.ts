@@ -1,6 +1,7 @@
 /** Node.js as a simulated process sees it. A function that is not listed here ends the run, so nothing reaches the real host. */
 import buffer from "node:buffer";
 import crypto from "node:crypto";
+import diagnostics_channel from "node:diagnostics_channel";
 import events from "node:events";
 import { METHODS } from "node:http";
 import path from "node:path";
@@ -83,6 +84,7 @@ function strict(moduleName: string, module: object, process: Process): object {
 
 const statelessModules = {
   buffer,
+  diagnostics_channel,
   events,
   path,
   stream,
