@@ -355,7 +355,7 @@ export const limits = {
 
   /** Time between two measurements of the round trip to each member, ms; etcd's. */
   peerProbeMs: 5_000,
-  /** Shortest time between two watermarks to one peer, ms. Each costs that peer a synced file. Two can be lost within the manual's 10 s. */
+  /** Shortest time between two watermarks to one peer, and between two saves of those received, ms. The manual's 10 s allow for one lost report. */
   watermarkIntervalMs: 3_000,
   /** Bytes that wait for one stream of a peer. Raft repeats what is dropped. */
   peerQueueBytesMax: 64 * mib,

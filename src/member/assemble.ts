@@ -31,7 +31,7 @@ import { peerAnswers } from "./cluster/peer-answers.js";
 import { RolledBackMember } from "./cluster/rolled-back.js";
 import { replaceStalledLeader } from "./cluster/stalled-leader.js";
 import { MemberTimelines } from "./cluster/timelines.js";
-import { reportWatermarks } from "./cluster/watermark-reports.js";
+import { reportWatermarks, saveWatermarks } from "./cluster/watermark-reports.js";
 import type { MemberPeers, PartContext } from "./context.js";
 import { CorruptionChecks } from "./corruption/corruption-checks.js";
 import { Hashes } from "./corruption/hash.js";
@@ -128,6 +128,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const identity = new ClusterIdentity(own, { ...context, requests });
   const rolledBack = new RolledBackMember(own, { ...context, identity });
   reportWatermarks(own, context);
+  saveWatermarks(context);
   const leaveStalledDisk = (): Promise<void> => monitor.leaveStalledDisk();
   const decisions = new ChangeDecisions(own, { ...context, cluster, requests, keeper, leaveStalledDisk });
   const plans = new LearnerPlans(own, { ...context, decisions, requests });

@@ -87,6 +87,7 @@ export async function openMember(
     stopChecks();
     headroom.stop();
     await member.stop();
+    (await storage.log).knownPeers.saveWatermarks();
     // The caller may remove the directory, or start another member in it.
     await Promise.all([checked, lineage.saved]);
   };

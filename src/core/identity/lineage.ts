@@ -84,11 +84,13 @@ export class KnownPeers implements Lineage, StoredWatermarks {
   private terms: TermSpans;
   /** Each peer's origin at its last handshake. */
   private readonly origins = new Map<MemberId, MemberOrigin>();
+  /** True if `record` has a peer's watermark that `keep` has not had. */
+  private hasUnsavedWatermark = false;
   private diverged: (peer: MemberId) => void = () => {};
 
   constructor(
     private record: LineageRecord,
-    /** Keeps the record. It changes when this member first hears of another one, and with each watermark. */
+    /** Keeps the record. It changes when this member first hears of another one, and with watermarks. */
     private readonly keep: (record: LineageRecord) => void,
     /** See `MemberOrigin.processId`. */
     readonly processId = "",
@@ -207,11 +209,24 @@ export class KnownPeers implements Lineage, StoredWatermarks {
     return this.watermarkOf(this.record.known[peer.toString(16)] ?? "");
   }
 
-  /** Ignores a watermark that a later one has overtaken, and one of data that this member has never met. */
+  /**
+   * Ignores a watermark that a later one has overtaken, and one of data that this member has never met. That of a peer counts at once, and
+   * is kept by the next `saveWatermarks`.
+   */
   noteWatermark({ dataId, term, index }: Watermark): void {
     const isKnown = dataId === this.dataId || Object.values(this.record.known).includes(dataId);
-    if (isKnown && index > (this.watermarkOf(dataId)?.index ?? 0))
-      this.update({ watermarks: { ...this.record.watermarks, [dataId]: { term, index } } });
+    if (!isKnown || index <= (this.watermarkOf(dataId)?.index ?? 0)) return;
+    this.record = { ...this.record, watermarks: { ...this.record.watermarks, [dataId]: { term, index } } };
+    this.hasUnsavedWatermark = true;
+    if (dataId === this.dataId) this.saveWatermarks();
+  }
+
+  /** False if there was nothing to save. */
+  saveWatermarks(): boolean {
+    if (!this.hasUnsavedWatermark) return false;
+    this.hasUnsavedWatermark = false;
+    this.keep(this.record);
+    return true;
   }
 
   /** False if that was known. */

@@ -55,6 +55,7 @@ test("only a higher watermark of known data is written", () => {
     ["x", 9],
   ] as const)
     known.noteWatermark({ dataId, term: 2, index });
+  expect([known.saveWatermarks(), known.saveWatermarks()]).toEqual([true, false]);
   expect(keep).toHaveBeenCalledOnce();
   expect(known.watermarkOfPeer(2n)).toEqual({ dataId: "b", term: 2, index: 7 });
 });

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { storeError } from "../../../src/base/etcd/errors.js";
 import { limits } from "../../../src/base/limits.js";
-import { reportWatermarks } from "../../../src/member/cluster/watermark-reports.js";
+import { reportWatermarks, saveWatermarks } from "../../../src/member/cluster/watermark-reports.js";
 
 const intervalMs = limits.watermarkIntervalMs;
 
@@ -63,4 +63,17 @@ test.each([
 
 test.each([{ fsync: false }, { isLearner: true }])("a member with %o reports nothing", async (options) => {
   expect(await reporter(options).pass(intervalMs)).toEqual([]);
+});
+
+test("the first watermark after a pause is saved at once, and those that follow share one write in each interval", () => {
+  const savedMs: number[] = [];
+  let tick = (_nowMs: number): void => {};
+  let nowMs = 0;
+  const isReceiving = (): boolean => nowMs >= 500 && nowMs <= 500 + 2 * intervalMs;
+  saveWatermarks({
+    driver: { onTick: (listener: typeof tick) => (tick = listener) },
+    knownPeers: { saveWatermarks: () => isReceiving() && savedMs.push(nowMs) > 0 },
+  } as never);
+  for (; nowMs < 5 * intervalMs; nowMs += 100) tick(nowMs);
+  expect(savedMs).toEqual([500, 500 + intervalMs, 500 + 2 * intervalMs]);
 });
