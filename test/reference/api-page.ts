@@ -55,17 +55,14 @@ function serviceSection({ file, name, comment, rpcs }: (typeof services)[number]
     return methodCells(method, rpc);
   });
   const purpose = plain(comment.replace(/^\/\/ ?/gm, ""));
-  return [
-    `### ${name}`,
-    `${purpose}The definitions are in [${code(file)}](../../proto/${file}).`,
-    table(columns, rows),
-  ];
+  return [`### ${name}`, `${purpose}The definitions are in ${code(`proto/${file}`)}.`, table(columns, rows)];
 }
 
 export const apiPage = page(
   "API",
   `A member serves gRPC and JSON on its client URLs. It has [etcd's RPCs](#rpcs-of-etcd) and [some of its own](#our-own-rpcs). This page has their paths, and the
-permissions that they need while authentication is on. The files in \`proto/\` describe each RPC and its messages, and gRPC reflection is on.`,
+permissions that they need while authentication is on. The files in \`proto/\`, in the repository and the npm package, describe each RPC and
+its messages. gRPC reflection is on.`,
   "## JSON API",
   "`POST` the request as a JSON object to the path of its RPC. Paths, encoding and errors are those of etcd's gRPC gateway.",
   fenced(
