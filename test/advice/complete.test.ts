@@ -61,7 +61,7 @@ test("each command and flag in these texts exists", () => {
   const unknown = advice.flatMap(({ text }) => {
     const own = text.replace(/\(with the Helm chart.*?\)/g, "");
     const flags = own.match(new RegExp(flag, "g")) ?? [];
-    // "compact" is short for "compaction", and "--standby" for several flags.
+    // "--standby" is short for several flags.
     const headings = [...own.matchAll(/\b(?:quorate|etcd[cu]tl) ([a-z]+)(?: ([a-z]+))?/g)].map(
       ([, first, second]) =>
         second && reference.includes(`### ${first} `) ? `### ${first} ${second}` : `## ${first}`,

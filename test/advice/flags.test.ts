@@ -81,7 +81,7 @@ longTest("a store that fills up gets space from a higher quota, and from a compa
   await member.start(`--quota-backend-bytes=${Math.round(usedBytes / 0.9)}`);
   await expect.poll(member.why).toMatch(/% full\n.*quorate size/);
   await member.type("del large/ --prefix");
-  await member.type(`compact ${/"Revision" : (\d+)/.exec(await member.type("get any -w fields"))![1]}`);
+  await member.type(`compaction ${/"Revision" : (\d+)/.exec(await member.type("get any -w fields"))![1]}`);
   await expect.poll(member.why).toMatch(/^Auto-compaction is off/);
 });
 

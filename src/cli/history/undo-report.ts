@@ -72,7 +72,7 @@ export class UndoReport extends Report {
     }
     // The usual remedy for a full store would remove the old values for good.
     const before = revisions.first - 1n;
-    const compact = printedCommand(this.context, `compact ${before}`);
+    const compact = printedCommand(this.context, `compaction ${before}`);
     this.warn(`This frees the older history, and keeps what the undo needs: ${compact}`);
     this.warn("Then run the undo again. If space is still lacking, raise --quota-backend-bytes.");
     const save = shell`export --rev ${String(before)} --output keys.jsonl -- ${plan.prefix}`;

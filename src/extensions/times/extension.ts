@@ -1,4 +1,4 @@
-/** When revisions were written: `quorate history` and `compact --keep` ask each member (cli/history/revision-times.ts). */
+/** When revisions were written: `quorate history` and `compaction --keep` ask each member (cli/history/revision-times.ts). */
 
 import { oneAtATime } from "../../base/async/one-at-a-time.js";
 import type { Clock } from "../../core/ports/clock.js";
