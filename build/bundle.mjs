@@ -4,39 +4,14 @@
  */
 import { copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { build as buildWithEsbuild } from "esbuild";
+import { rootCommand } from "../dist/cli/commands/index.js";
+import { bundleLibrary } from "./bundle-library.mjs";
 import { writeCodeCaches } from "./code-caches.mjs";
-import { packageOf } from "./package-of.mjs";
+import { build, common, compact, packages } from "./esbuild.mjs";
 
 const root = dirname(import.meta.dirname);
 const directory = join(root, "dist/bundle");
 const serverDirectory = join(directory, "server");
-const clientDirectory = join(root, "dist/esm");
-
-const common = {
-  absWorkingDir: root,
-  bundle: true,
-  platform: "node",
-  target: "node26",
-  // Names are not minified, so stack traces are readable even without the source map.
-  sourcemap: true,
-  logLevel: "warning",
-};
-
-/** The packages that the bundles contain, as paths below `node_modules`. `packaging/` copies their licences, and lists them in the SBOM. */
-const packages = new Set();
-
-async function build(options) {
-  const { metafile } = await buildWithEsbuild({ ...options, metafile: true });
-  const names = Object.values(metafile.outputs)
-    .flatMap(({ inputs }) => Object.entries(inputs))
-    .filter(([, { bytesInOutput }]) => bytesInOutput > 0)
-    .flatMap(([input]) => packageOf(input) ?? []);
-  for (const name of names) packages.add(name);
-}
-
-/** Keeps names and short lines for stack traces, but saves a third of the size. */
-const compact = { minifyWhitespace: true, lineLimit: 120 };
 
 /** For modules: CommonJS packages call `require` for the modules of Node.js. */
 const withRequire = {
@@ -69,10 +44,12 @@ async function bundleProgram({ entry, outdir, ...options }) {
 /** The command line programs, and the file that starts them. */
 async function bundleCommands() {
   const outdir = join(directory, "cli");
+  const commands = ["quorate", "etcdctl", "etcdutl"].flatMap((program) => rootCommand(program).children);
   await build({
     ...common,
     entryPoints: ["src/cli/start-bundle.ts"],
     outfile: join(outdir, "main.cjs"),
+    define: { commandNames: JSON.stringify([...new Set(commands.map(({ name }) => name))]) },
     format: "cjs",
   });
   await bundleProgram({
@@ -148,60 +125,6 @@ function licencesOf(names) {
   return [...namesByText].map(([text, owners]) => `== ${owners.join(", ")}\n\n${text}\n`).join("\n");
 }
 
-/**
- * The client for `import`: only the modules that it loads, and without their comments. They stay single modules, because a bundle
- * would rename the classes that programs see.
- */
-async function copyClientModules() {
-  const entryPoints = ["index", "etcd3/index", "recipes/index"].map((name) => `dist/client/${name}.js`);
-  const options = { ...common, sourcemap: false, format: "esm", outbase: "dist", outdir: clientDirectory };
-  const analysis = { entryPoints, packages: "external", metafile: true, write: false };
-  const { metafile } = await buildWithEsbuild({ ...options, ...analysis });
-  await buildWithEsbuild({ ...options, entryPoints: Object.keys(metafile.inputs), bundle: false });
-}
-
-/**
- * `quorate/server` and `quorate/testing` for `import`, and all modules of the package for `require`: programs of some test runners
- * can load no others. They run the server's bundle, and share one client.
- */
-async function bundleEmbedded() {
-  const shared = (client) => ({
-    name: "shared modules",
-    setup({ onResolve }) {
-      onResolve({ filter: /\/server\/embed\.js$/ }, () => ({ path: "./bundled-member.cjs", external: true }));
-      onResolve({ filter: /^(?:\.\.\/client|\.\.)\/index\.js$/ }, () => ({ path: client, external: true }));
-    },
-  });
-  const embedded = {
-    ...common,
-    ...compact,
-    sourcemap: false,
-    outdir: join(directory, "embedded"),
-    packages: "external",
-  };
-  const room = "src/embedded";
-  await build({
-    ...embedded,
-    entryPoints: [`${room}/server.ts`, `${room}/testing.ts`],
-    format: "esm",
-    plugins: [shared("../../esm/client/index.js")],
-  });
-  await build({
-    ...embedded,
-    entryPoints: {
-      server: `${room}/server.ts`,
-      testing: `${room}/testing.ts`,
-      recipes: "src/client/recipes/index.ts",
-      etcd3: "src/client/etcd3/index.ts",
-      client: "src/client/index.ts",
-      "bundled-member": `${room}/bundled-member.ts`,
-    },
-    outExtension: { ".js": ".cjs" },
-    format: "cjs",
-    plugins: [shared("./client.cjs")],
-  });
-}
-
 /** The page runs rules of the pure layers, so that they are the same as in the commands. */
 const inBrowsers = {
   name: "in browsers",
@@ -238,13 +161,11 @@ async function bundleDashboard() {
 
 // V8 checks a code cache only by the length of the program, so it could accept an old one.
 rmSync(directory, { recursive: true, force: true });
-rmSync(clientDirectory, { recursive: true, force: true });
 await bundleCommands();
 await bundleServer();
 writeCodeCaches({ command: [process.execPath], version: process.version, arch: process.arch });
 await bundleBackupThread();
-await copyClientModules();
-await bundleEmbedded();
+await bundleLibrary();
 await bundleDashboard();
 const bundled = [...packages].sort();
 writeFileSync(join(directory, "packages.json"), `${JSON.stringify(bundled)}\n`);

@@ -1,4 +1,4 @@
-/** Writes V8's code caches of the bundled programs, which `src/server/process/load-program.ts` reads. */
+/** Writes V8's code caches of the bundled programs, which `src/server/process/code-cache.ts` reads. */
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";

@@ -70,7 +70,7 @@ await fillOutput(output, async (work, finished) => {
     files.push(...(await makeArchitecture(arch, work, release, sbom)));
   const [chart] = await buildChart(join(work, "quorate"), release);
   sbom.addFile(chart, []);
-  const [npm] = await buildNpmPackage({ source, node: pinnedNode(cache, "x64") }, work, release);
+  const [npm] = await buildNpmPackage(source, work, release);
   sbom.addFile(npm, sbom.addPackages(bundledPackages(source)));
   return [...files, chart, npm, sbom.write()];
 });

@@ -2,11 +2,15 @@
  * `bin/etcdctl`, `bin/etcdutl` and `bin/quorate` start this file. The build makes it a CommonJS module, which Node.js loads 8 ms
  * faster.
  */
-import { exitOnOldNode } from "../base/runtime/node-release.js";
+import { exitOnWrongNode } from "../base/runtime/node-release.js";
 import { settleSignals } from "../base/runtime/signals.js";
-import { loadProgram } from "../server/process/load-program.js";
+import { findCodeCache, saveCodeCache } from "../server/process/code-cache.js";
+import { compileProgram, runProgram } from "../server/process/load-program.js";
 
-exitOnOldNode();
+/** The build puts the names of all commands here. */
+declare const commandNames: readonly string[];
+
+exitOnWrongNode();
 settleSignals();
 
 const { env } = process;
@@ -16,4 +20,18 @@ if (env.QUORATE_EXTRA_CA_CERTS !== undefined) {
   delete env.QUORATE_EXTRA_CA_CERTS;
 }
 
-void loadProgram<typeof import("./main.js")>(__filename, require).main(process.argv.slice(2));
+/**
+ * Each command has a cache with the functions of its first successful run, because all functions would take longer to load than they save.
+ * A run that fails or only prints help has used too few of them.
+ */
+async function runCommand(args: readonly string[]): Promise<void> {
+  const isHelp = args.includes("--help") || args.includes("-h");
+  const command = isHelp ? "help" : (args.find((argument) => commandNames.includes(argument)) ?? "other");
+  const { code, userFile } = findCodeCache(__filename, command);
+  const script = compileProgram(__filename, code);
+  await runProgram<typeof import("./main.js")>(script, __filename, require).main(args);
+  const isCached = code !== undefined && !script.cachedDataRejected;
+  if (userFile !== undefined && !isCached && process.exitCode === 0) await saveCodeCache(userFile, script);
+}
+
+void runCommand(process.argv.slice(2));

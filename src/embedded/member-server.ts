@@ -5,6 +5,7 @@ import { type ConnectOptions, connect, type QuorateClient } from "../client/inde
 import { type EmbeddedServer, embedMember } from "../server/embed.js";
 import { flagTexts, withAdvertisedUrls } from "./flag-texts.js";
 import { keepProcessAlive, quietClock } from "./quiet-clock.js";
+import { requireNode } from "./require-node.js";
 import type { ServerFlags } from "./server-flags.js";
 
 /** Flags as of the command `quorate server`, and the data directory, which has no default here. */
@@ -59,6 +60,7 @@ export class QuorateServer extends EventEmitter<ServerEvents> implements AsyncDi
   }
 
   private async open(): Promise<this> {
+    requireNode("quorate/server");
     if (this.opening !== undefined) throw new Error("the server was started before");
     this.refuseAfterStop();
     const { logger = silentLogger, ...flags } = this.options;

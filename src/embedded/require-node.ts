@@ -1,6 +1,10 @@
-/** Throws under Bun and Deno. A member starts there too, but answers no call, because it uses parts of Node.js that they lack. */
-export function requireNode(): void {
-  const runtime = "bun" in process.versions ? "Bun" : "deno" in process.versions ? "Deno" : undefined;
-  if (runtime !== undefined)
-    throw new Error(`quorate/testing needs Node.js, and this is ${runtime}: run the tests with node`);
+import { otherRuntime } from "../base/other-runtime.js";
+
+/** Throws an Error under Bun and Deno. */
+export function requireNode(entryPoint: "quorate/server" | "quorate/testing"): void {
+  const runtime = otherRuntime();
+  if (runtime === undefined) return;
+  throw new Error(
+    `${entryPoint} needs Node.js, and this is ${runtime}: run this program with node, or connect quorate/client to a member in another process`,
+  );
 }

@@ -71,7 +71,7 @@ export interface TestCluster extends AsyncDisposable {
 
 /** Starts a cluster and resolves when all members serve. They print nothing and do not keep the process alive. */
 export async function startCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
-  requireNode();
+  requireNode("quorate/testing");
   const { members = 3, clock = "real", flags = {} } = options;
   if (!Number.isInteger(members) || members < 1) throw new RangeError(`a cluster of ${members} members`);
   const cluster = new EmbeddedCluster(clock, flags);

@@ -30,7 +30,7 @@ export interface TestServer extends AsyncDisposable {
  * does, for example `{ maxTxnOps: 1000 }`. Rejects if a flag is wrong.
  */
 export async function startServer(flags: ServerFlags = {}): Promise<TestServer> {
-  requireNode();
+  requireNode("quorate/testing");
   return keepProcessAlive(start(flags));
 }
 

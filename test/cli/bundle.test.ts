@@ -1,5 +1,5 @@
 import { execFile, execFileSync, spawnSync } from "node:child_process";
-import { closeSync, cpSync, openSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { closeSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { ServerCredentials } from "@grpc/grpc-js";
@@ -48,15 +48,6 @@ test.each(["etcd", "quorate"])("%s says in one sentence that Node.js is too old"
   });
   const sentence = `quorate needs Node.js ${release} or newer, and ${process.execPath} is ${older}.\n`;
   expect([status, stderr]).toEqual([1, sentence]);
-});
-
-test("a command runs without a code cache of its own release of Node.js", () => {
-  const copy = join(folder, "copy");
-  cpSync(directory, copy, { recursive: true });
-  renameSync(join(copy, codeFile), join(copy, "program-v20.0.0-x64.code"));
-  const env = { ...process.env, QUORATE_ARGV0: "etcdctl" };
-  const text = execFileSync(process.execPath, [join(copy, "main.cjs"), "version"], { encoding: "utf8", env });
-  expect(text).toMatch(/^etcdctl version: /);
 });
 
 test("etcdctl trusts the CAs in NODE_EXTRA_CA_CERTS, though its start script hides them from Node.js", async () => {

@@ -112,16 +112,14 @@ describe.each(cases([packedWay], [gitWay]))("installed from $way", ({ way, sourc
   });
 });
 
-test("the package has what runs and its types, no tests, source maps or modules of the bundled server", () => {
+test("the package has what runs and its types, no tests, source maps, code caches or modules of the bundled server", () => {
   const paths = packed.files.map(({ path }) => path);
   expect(paths).toContain("dist/client/index.d.ts");
   expect(paths).toContain("dist/bundle/server/backups/backup-worker.js");
   const unwanted =
-    /\.map$|^test|^src.*\.ts$|^dist\/(?!bundle\/|esm\/).*\.js$|^dist\/esm\/http2\/server\/server\.js$/;
+    /\.(?:map|code)$|^test|^src.*\.ts$|^dist\/(?!bundle\/|esm\/).*\.js$|^dist\/esm\/http2\/server\/server\.js$/;
   expect(paths.filter((path) => unwanted.test(path))).toEqual([]);
-  // The size of V8's code cache depends on the version of Node.js.
-  const written = packed.files.filter(({ path }) => !path.endsWith(".code"));
-  expect(written.reduce((sum, { size }) => sum + size, 0)).toBeLessThan(10e6);
+  expect(packed.files.reduce((sum, { size }) => sum + size, 0)).toBeLessThan(12e6);
   expect(packed.files.length).toBeLessThan(550);
 });
 

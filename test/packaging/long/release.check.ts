@@ -73,8 +73,7 @@ test("a later build gives the same bytes in another directory, umask, time zone 
 test("the npm package has the files of `npm pack`, which the other tests install", async () => {
   const listed = await succeed(release, "tar", "-tf", npmPackage);
   const { files } = await packPackage(directory.path);
-  const comparable = (paths: readonly string[]) => paths.filter((path) => !path.endsWith(".code")).sort();
-  expect(comparable(listed.split("\n"))).toEqual(comparable(files.map(({ path }) => `package/${path}`)));
+  expect(listed.split("\n").sort()).toEqual(files.map(({ path }) => `package/${path}`).sort());
 });
 
 interface Component {

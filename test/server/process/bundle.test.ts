@@ -1,6 +1,4 @@
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { interpreterFlags, repositoryRoot } from "../../support/processes/server-binary.js";
@@ -36,20 +34,6 @@ test("V8 rejects the code cache with other flags, and the program still starts",
     encoding: "utf8",
   });
   expect(text).toMatch(/^etcd Version: /);
-});
-
-test("a member starts without a code cache of its own release of Node.js, whose V8 would crash with another's", () => {
-  const copy = mkdtempSync(join(tmpdir(), "bundle-"));
-  try {
-    cpSync(directory, copy, { recursive: true });
-    renameSync(join(copy, codeFile), join(copy, "program-v20.0.0-x64.code"));
-    writeFileSync(join(copy, "package.json"), '{"type":"module"}');
-    symlinkSync(join(repositoryRoot, "node_modules"), join(copy, "node_modules"));
-    const text = execFileSync(process.execPath, [join(copy, "main.js"), "--version"], { encoding: "utf8" });
-    expect(text).toMatch(/^etcd Version: /);
-  } finally {
-    rmSync(copy, { recursive: true });
-  }
 });
 
 test("the bundled program can parse a duration in µs", () => {
