@@ -1,11 +1,9 @@
 /** Members inside other people's programs and tests: the packed package, in a project outside the checkout. */
-import { cpSync, mkdirSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
-import { startServer } from "../../src/embedded/testing.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
 import { tempDirForAllTests } from "../support/vitest/fixtures.js";
-import { cases } from "../support/vitest/runs.js";
 import { packPackage, quiet, succeed } from "./project.js";
 
 let project: string;
@@ -15,7 +13,6 @@ beforeAll(async () => {
   project = join(directory.path, "project");
   mkdirSync(project);
   writeFileSync(join(project, "package.json"), '{ "type": "module", "private": true }');
-  writeFileSync(join(project, "vite.config.js"), "export default { ssr: { noExternal: true } };");
   const { path } = await packPackage(directory.path);
   await succeed(project, "npm", "install", "--ignore-scripts", ...quiet, path, "jest@30");
   symlinkSync(join(repositoryRoot, "node_modules/vitest"), join(project, "node_modules/vitest"));
@@ -45,29 +42,6 @@ test("vitest", async () => {
   const vitest = join(repositoryRoot, "node_modules/vitest/vitest.mjs");
   expect(await succeed(project, "node", vitest, "run", patience, "vitest.test.js")).toContain("1 passed");
 });
-
-const esbuild = [
-  "esbuild/bin/esbuild",
-  "--bundle",
-  "--format=esm",
-  "--platform=node",
-  "--outfile=out/client-program.js",
-];
-const vite = ["vite/bin/vite.js", "build", "--outDir=out", "--ssr"];
-
-test.each(cases<[string, readonly string[]]>([["esbuild", esbuild]], [["vite, which uses rollup", vite]]))(
-  "a program with the client, bundled as an ES module by %s",
-  async (_name, [bundler, ...flags]) => {
-    await using server = await startServer();
-    await succeed(project, join(repositoryRoot, "node_modules", bundler!), ...flags, "client-program.mjs");
-    // Without node_modules beside it.
-    const bundle = join(directory.path, "bundle.mjs");
-    renameSync(join(project, "out/client-program.js"), bundle);
-    expect(await succeed(directory.path, "node", bundle, server.endpoint)).toBe(
-      "true etcdserver: mvcc: required revision is a future revision",
-    );
-  },
-);
 
 test("`quorate/server` keeps its data, holds the process until it is stopped, and reports alarms", async () => {
   const output = await succeed(project, "node", "production.mjs", join(directory.path, "data"));

@@ -97,7 +97,8 @@ test("testing.md: a server in a test, and a cluster that fails", async () => {
   await Promise.all(tests);
   await run("develop/testing.md", "cluster.partition", {});
   await using cluster = await startCluster({ clock: "virtual" });
-  await run("develop/testing.md", "cluster.advance", { cluster });
+  await run("develop/testing.md", "without waiting a minute", { cluster });
+  await run("develop/testing.md", "session.orphan", { expect });
 });
 
 test("testing.md: a member in a program", async () => {
