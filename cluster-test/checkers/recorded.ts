@@ -2,7 +2,7 @@
 
 import { createHash } from "node:crypto";
 import { bytesToLatin1 } from "../../src/base/bytes.js";
-import type { KeyValue } from "../../src/client/index.js";
+import type { KeyValue } from "../../src/gen/kv.js";
 import type { RecordedEvent, RecordedPair } from "./watch-checker.js";
 
 /** Longer values are stored as a hash, because a run records millions of events. */

@@ -11,20 +11,29 @@ import { clientSource, decoderOf, type LiveDecoder } from "./live/client-source.
 import { LiveCopies } from "./live/live-copies.js";
 import type { LiveCopy, LiveOptions } from "./live/live-copy.js";
 import { NamespaceConnection } from "./namespace/namespace-connection.js";
-import type { ConnectOptions } from "./options.js";
+import type { CallOptions, ConnectOptions } from "./options.js";
 import { Auth } from "./services/auth.js";
 import { Cluster } from "./services/cluster.js";
 import { Kv } from "./services/kv.js";
 import { Leases } from "./services/lease.js";
 import { ElectionService, LockService } from "./services/lock-services.js";
 import { Maintenance } from "./services/maintenance.js";
+import type { GetOptions, PutOptions, TtlOptions } from "./services/operation.js";
+import type { PutResult } from "./services/put-ttl.js";
 import { Clients, KeyLists, Limits, Load, Records } from "./services/quorate-services.js";
 import { StandbyCalls } from "./services/standby.js";
 import { Timelines } from "./services/timelines.js";
 import type { TxnBuilder } from "./services/txn.js";
 import { checkConnectOptions, checkOptions } from "./unknown-options.js";
+import type { KeptLeaseOption, Stm } from "./values/attempt.js";
+import { decodeValue, encodeValue, type WithCodec } from "./values/codec.js";
+import { callOptionsOf, runStm } from "./values/stm.js";
 import { Watches, type WatchOptions } from "./watch/watch.js";
 import type { Watcher } from "./watch/watcher.js";
+
+export type GetValueOptions = Pick<GetOptions, "revision" | "serializable"> & CallOptions;
+export type PutValueOptions = Omit<PutOptions, "ignoreValue"> & TtlOptions & CallOptions;
+export type UpdateOptions = KeptLeaseOption & CallOptions;
 
 /** A client of one cluster, created by `connect`. Share one client in the whole process and close it once. */
 export class QuorateClient implements AsyncDisposable {
@@ -80,6 +89,78 @@ export class QuorateClient implements AsyncDisposable {
     return this.connection.openEndpoints();
   }
 
+  /**
+   * Reads the value of one key: its text, or what `codec` makes of it. Undefined if there is no such key. `kv.get` reads ranges, bytes and
+   * revisions. Errors: `ValueError`, and those of `kv.get`.
+   *
+   *     const limits = await client.get("limits", { codec: z.object({ max: z.number() }) });
+   */
+  get<Value>(
+    key: BytesLike,
+    options: WithCodec<Value, unknown> & GetValueOptions,
+  ): Promise<Value | undefined>;
+  get(key: BytesLike, options?: GetValueOptions): Promise<string | undefined>;
+  async get(key: BytesLike, options: Partial<WithCodec<unknown>> & GetValueOptions = {}): Promise<unknown> {
+    const { revision, serializable, codec } = options;
+    const { kvs } = await this.kv.get(key, { ...callOptionsOf(options), revision, serializable });
+    return kvs[0] === undefined ? undefined : decodeValue(kvs[0], codec);
+  }
+
+  /** Writes the value of one key: text, bytes, or a value of `codec`. Errors: `ValueError`, and those of `kv.put`. */
+  put<Value, Input = Value>(
+    key: BytesLike,
+    value: NoInfer<Input>,
+    options: WithCodec<Value, Input> & PutValueOptions,
+  ): Promise<PutResult>;
+  put(key: BytesLike, value: BytesLike, options?: PutValueOptions): Promise<PutResult>;
+  async put(
+    key: BytesLike,
+    value: unknown,
+    options: Partial<WithCodec<unknown>> & PutValueOptions = {},
+  ): Promise<PutResult> {
+    return this.kv.put(key, await encodeValue(key, value, options.codec), options);
+  }
+
+  /**
+   * Replaces the value of a key with what `change` makes of it, and resolves with the new value. `change` gets undefined if there is no
+   * such key, and throws to leave the key as it is. This is `stm` for one key, with the same guarantees, time limit and errors.
+   *
+   *     const visits = await client.update("visits", (count = 0) => count + 1, { codec: Number });
+   */
+  update<Value, Input = Value>(
+    key: BytesLike,
+    change: (value: NoInfer<Value> | undefined) => NoInfer<Input> | Promise<NoInfer<Input>>,
+    options: WithCodec<Value, Input> & UpdateOptions,
+  ): Promise<Value>;
+  update(
+    key: BytesLike,
+    change: (text: string | undefined) => string | Promise<string>,
+    options?: UpdateOptions,
+  ): Promise<string>;
+  update(
+    key: BytesLike,
+    change: (value: never) => unknown,
+    options: Partial<WithCodec<unknown>> & UpdateOptions = {},
+  ): Promise<unknown> {
+    const withCodec = options as WithCodec<unknown>;
+    return this.stm(async (tx) => {
+      tx.put(key, await change((await tx.get(key, withCodec)) as never), withCodec);
+      return tx.get(key, withCodec);
+    }, options);
+  }
+
+  /**
+   * Runs `body` as one transaction, and resolves with its result. Its reads see the store at one revision. Its writes are committed
+   * together, and only if no key that it has used has changed since. Otherwise it runs again after a pause, so it must have no other
+   * effects. The writes of at most one run are applied, also if an answer is lost. By default, a server accepts 128 keys.
+   *
+   * `timeoutMs` is for all runs together. Default: 30 s. Errors: what `body` throws; `ValueError`; `QuorateClientError`. Nothing was
+   * written, unless the error has `mayHaveBeenApplied`: then the commit got no answer, and the store does not show what became of it.
+   */
+  stm<Result>(body: (tx: Stm) => Result | Promise<Result>, options: CallOptions = {}): Promise<Result> {
+    return runStm(body, options, { kv: this.kv, watches: this.watches, callMs: this.connection.callMs });
+  }
+
   /** Watches a key or a range of keys. Same as `watches.watch()`. */
   watch(key: BytesLike, options: WatchOptions = {}): Watcher {
     return this.watches.watch(key, options);
@@ -90,7 +171,7 @@ export class QuorateClient implements AsyncDisposable {
    * changes that were made before the call. All copies of a prefix share one watch. Errors: `QuorateClientError`, with the code
    * ResourceExhausted if the keys take more than `bytesMax`.
    *
-   *     await using config = await client.live("app/config/", { decode: JSON.parse });
+   *     await using config = await client.live("app/config/", { codec: JSON.parse });
    *     config.get("limits");
    */
   live<Value>(prefix: BytesLike, options: LiveOptions & LiveDecoder<Value>): Promise<LiveCopy<Value>>;

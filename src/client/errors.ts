@@ -13,6 +13,24 @@ export function grpcCodeName(code: number): string {
 }
 
 /**
+ * Why a server has no capacity for a call:
+ *
+ * - "store-full": the store has reached its quota. Writes fail until an operator frees space;
+ * - "overload": a member has too much work, or too little memory for it. The client has retried, and a later call may succeed;
+ * - "rate-limit": the user or the prefix is above its requests a second (`quorate limit`). Send fewer;
+ * - "usage-limit": the user or the prefix would have too many keys or bytes (`quorate limit`). Delete some.
+ */
+export type Refusal = "store-full" | "overload" | "rate-limit" | "usage-limit";
+
+/** etcd has only texts for these, and its codes differ from call to call. */
+function refusalOf(message: string): Refusal | undefined {
+  if (message === "etcdserver: mvcc: database space exceeded") return "store-full";
+  return message === overloadText || isShortageText(message) ? "overload" : undefined;
+}
+
+const overloadText = "etcdserver: too many requests";
+
+/**
  * A failed call. `message` is the server's unchanged text ("etcdserver: mvcc: required revision has been
  * compacted"), or the client's own text if the call did not reach a server.
  *
@@ -34,6 +52,8 @@ export class QuorateClientError extends Error {
     readonly endpoint: string | undefined,
     /** The error behind this one: that of a socket or of the program's own code, or the reason of an aborted signal. */
     cause?: unknown,
+    /** Set if the server lacks the capacity for the call. The code does not tell these cases apart. */
+    readonly refusal: Refusal | undefined = refusalOf(message),
   ) {
     super(message, cause === undefined ? undefined : { cause });
   }
@@ -173,7 +193,9 @@ export class WatchCanceledError extends QuorateClientError {
     /** The server's own words. Newer servers put the code before the message. Empty after a compaction. */
     readonly cancelReason: string,
   ) {
-    super(code, message, false, undefined);
+    // The end of a watch has no details, and the rate is the only limit that applies to it.
+    const limit = code === GrpcCode.ResourceExhausted ? "rate-limit" : undefined;
+    super(code, message, false, undefined, undefined, refusalOf(message) ?? limit);
   }
 }
 
@@ -232,7 +254,7 @@ export function isShortage({ code, message }: { readonly code: number; readonly 
 
 /** True if an overloaded member has refused a request. The code says nothing: ours is ResourceExhausted, and etcd's is Unknown. */
 export function isOverload(error: unknown): boolean {
-  return error instanceof Error && error.message === "etcdserver: too many requests";
+  return error instanceof Error && error.message === overloadText;
 }
 
 /** True if `error` is a failed call with this code and, if `text` is given, with exactly this message. */

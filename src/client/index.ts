@@ -5,83 +5,28 @@
 export { prefixEnd } from "../base/bytes.js";
 export type { Permission } from "../gen/auth.js";
 export { Permission_Type as PermissionType } from "../gen/auth.js";
-export type {
-  CampaignResponse,
-  LeaderKey,
-  LeaderResponse,
-  ProclaimResponse,
-  ResignResponse,
-} from "../gen/election.js";
-export type {
-  AlarmMember,
-  AlarmResponse,
-  AuthDisableResponse,
-  AuthEnableResponse,
-  AuthRoleAddResponse,
-  AuthRoleDeleteResponse,
-  AuthRoleGetResponse,
-  AuthRoleGrantPermissionResponse,
-  AuthRoleListResponse,
-  AuthRoleRevokePermissionResponse,
-  AuthStatusResponse,
-  AuthUserAddResponse,
-  AuthUserChangePasswordResponse,
-  AuthUserDeleteResponse,
-  AuthUserGetResponse,
-  AuthUserGrantRoleResponse,
-  AuthUserListResponse,
-  AuthUserRevokeRoleResponse,
-  CompactionResponse,
-  Compare,
-  DefragmentResponse,
-  DeleteRangeResponse,
-  DowngradeResponse,
-  HashKVResponse,
-  LeaseGrantResponse,
-  LeaseKeepAliveResponse,
-  LeaseLeasesResponse,
-  LeaseRevokeResponse,
-  LeaseTimeToLiveResponse,
-  Member,
-  MemberAddResponse,
-  MemberListResponse,
-  MemberPromoteResponse,
-  MemberRemoveResponse,
-  MemberUpdateResponse,
-  MoveLeaderResponse,
-  PutResponse,
-  RangeResponse,
-  RequestOp,
-  ResponseHeader,
-  ResponseOp,
-  SnapshotResponse,
-  StatusResponse,
-  TxnResponse,
-} from "../gen/etcdserver.js";
+export type { LeaderKey } from "../gen/election.js";
+export type { AlarmMember, Compare, Member, RequestOp, ResponseHeader } from "../gen/etcdserver.js";
 export { AlarmType } from "../gen/etcdserver.js";
-export type { KeyValue } from "../gen/kv.js";
-export type { LockResponse, UnlockResponse } from "../gen/lock.js";
 export type {
   AuditSearchRequest,
-  AuditSearchResponse,
-  BackupCheckResponse,
   BusyName,
-  ClientCloseResponse,
-  ClientListResponse,
   ConnectedClient,
-  LimitListResponse,
-  LimitSetResponse,
   LimitUse,
-  MemberLoadResponse,
   RevisionMark,
-  RevisionTimesResponse,
   SlowRequest,
-  SlowRequestsResponse,
   UsageLimit,
 } from "../gen/quorate.js";
-export { type TimelineCheckResponse, TimelineVerdict } from "../gen/timeline.js";
+export { TimelineVerdict } from "../gen/timeline.js";
 export type { BytesLike, IntegerLike, RangeOptions } from "./bytes.js";
-export { connect, connectFromEnv, type QuorateClient } from "./client.js";
+export {
+  connect,
+  connectFromEnv,
+  type GetValueOptions,
+  type PutValueOptions,
+  type QuorateClient,
+  type UpdateOptions,
+} from "./client.js";
 export type { CallMessage, EndpointMessage, RetryMessage } from "./diagnostics-messages.js";
 export {
   AuthError,
@@ -90,6 +35,7 @@ export {
   grpcCodeName,
   isClientError,
   QuorateClientError,
+  type Refusal,
   TlsError,
   type TlsProblem,
   WatchCanceledError,
@@ -109,6 +55,65 @@ export type {
   TimeoutOptions,
   TlsOptions,
 } from "./options.js";
+export type {
+  AlarmResponse,
+  AuditSearchResponse,
+  AuthDisableResponse,
+  AuthEnableResponse,
+  AuthRoleAddResponse,
+  AuthRoleDeleteResponse,
+  AuthRoleGetResponse,
+  AuthRoleGrantPermissionResponse,
+  AuthRoleListResponse,
+  AuthRoleRevokePermissionResponse,
+  AuthStatusResponse,
+  AuthUserAddResponse,
+  AuthUserChangePasswordResponse,
+  AuthUserDeleteResponse,
+  AuthUserGetResponse,
+  AuthUserGrantRoleResponse,
+  AuthUserListResponse,
+  AuthUserRevokeRoleResponse,
+  BackupCheckResponse,
+  CampaignResponse,
+  ClientCloseResponse,
+  ClientListResponse,
+  CompactionResponse,
+  DefragmentResponse,
+  DeleteRangeResponse,
+  DowngradeResponse,
+  HashKVResponse,
+  KeyValue,
+  LeaderResponse,
+  LeaseGrantResponse,
+  LeaseKeepAliveResponse,
+  LeaseLeasesResponse,
+  LeaseRevokeResponse,
+  LeaseTimeToLiveResponse,
+  LimitListResponse,
+  LimitSetResponse,
+  LockResponse,
+  MemberAddResponse,
+  MemberListResponse,
+  MemberLoadResponse,
+  MemberPromoteResponse,
+  MemberRemoveResponse,
+  MemberUpdateResponse,
+  MoveLeaderResponse,
+  ProclaimResponse,
+  PutResponse,
+  RangeChunk,
+  RangeResponse,
+  ResignResponse,
+  ResponseOp,
+  RevisionTimesResponse,
+  SlowRequestsResponse,
+  SnapshotResponse,
+  StatusResponse,
+  TimelineCheckResponse,
+  TxnResponse,
+  UnlockResponse,
+} from "./responses.js";
 export type { Auth, NewUserOptions, PermissionKind } from "./services/auth.js";
 export type { Cluster } from "./services/cluster.js";
 export { type KeepAliveOptions, type KeptLease, LeaseLostError } from "./services/kept-lease.js";
@@ -123,6 +128,8 @@ export {
   del,
   type GetOptions,
   get,
+  type LeaseLike,
+  type Operation,
   type PutOptions,
   put,
   type TtlOptions,
@@ -137,6 +144,10 @@ export type {
   UsageMaxima,
 } from "./services/quorate-services.js";
 export type { TimelinePosition, Timelines } from "./services/timelines.js";
-export type { TxnBuilder } from "./services/txn.js";
+export type { OperationResult, TxnBuilder, TxnResult } from "./services/txn.js";
+export type { Stm } from "./values/attempt.js";
+export { type Codec, type DecodeContext, decodeValue, encodeValue } from "./values/codec.js";
+export type { SchemaIssue, StandardSchema } from "./values/standard-schema.js";
+export { ValueError } from "./values/value-error.js";
 export type { Watches, WatchOptions } from "./watch/watch.js";
 export type { WatchBatch, WatchEvent, Watcher } from "./watch/watcher.js";

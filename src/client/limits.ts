@@ -18,6 +18,10 @@ export const clientLimits = {
    * The longest pause after a refusal by an overloaded member. The pause doubles up to this, so the default deadline still allows several attempts.
    */
   clientOverloadPauseMsMax: 1_000,
+  /** Default deadline of `update` and `stm`, in ms: a commit that times out at a frozen member, an election, and the commit again. */
+  clientUpdateMs: 30_000,
+  /** The longest pause, in ms, after another client has changed the keys of an update. The default deadline then allows 60 attempts. */
+  clientConflictPauseMsMax: 1_000,
   /** A call that the server cancels this many ms before its deadline, or later, has timed out: their clocks differ. */
   clientDeadlineSlackMs: 50,
   /** A member that leaves a call unanswered for so many ms until the caller aborts it may be cut off from the others. */

@@ -3,14 +3,8 @@
  * `ttlSeconds` and `peerUrls`. Without types, the wrong one gives undefined, and a `put` with `{ lease: undefined }` attaches no
  * lease. So both can be read.
  */
-import type {
-  AlarmMember,
-  AlarmResponse,
-  LeaseLeasesResponse,
-  LeaseStatus,
-  Member,
-  MemberAddResponse,
-} from "../gen/etcdserver.js";
+import type { AlarmMember, LeaseStatus, Member } from "../gen/etcdserver.js";
+import type { AlarmResponse, LeaseLeasesResponse, MemberAddResponse } from "./responses.js";
 
 export interface LeaseNames {
   /** Same as `ID`. */
@@ -78,7 +72,7 @@ function namedMember(member: Member): Member & MemberNames {
 }
 
 /** The names are not enumerable, so a response that is printed or copied has the fields of the protocol alone. */
-function withNames<Response extends object, Names>(
+export function withNames<Response extends object, Names>(
   response: Response,
   names: { readonly [Name in keyof Names]: () => Names[Name] },
 ): Response & Names {

@@ -59,6 +59,7 @@ const callOptions = {
   progressNotify: true,
   bytesMax: true,
   onDecodeError: true,
+  codec: true,
   decode: true,
   decodeBytes: true,
   id: true,

@@ -143,7 +143,7 @@ test("a refusal for overload is the error of a write whose deadline comes first,
   const over = new AbortController();
   const pausing = failureOf(client.kv.put("k", "v", { timeoutMs: Infinity, signal: over.signal }));
   const failure = await failureOf(client.kv.put("k", "v", { timeoutMs: 1e7 }));
-  expect(failure).toMatchObject({ message: overloadText, mayHaveBeenApplied: false });
+  expect(failure).toMatchObject({ message: overloadText, mayHaveBeenApplied: false, refusal: "overload" });
   over.abort();
   expect(await pausing).toMatchObject({ code: GrpcCode.Canceled, mayHaveBeenApplied: false });
 });

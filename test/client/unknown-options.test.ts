@@ -74,6 +74,10 @@ async function first(items: AsyncIterable<unknown>): Promise<void> {
 async function callAll(own: QuorateClient, optionsFor: () => object): Promise<void> {
   await own.kv.put("k", "v", optionsFor());
   await own.kv.get("k", optionsFor());
+  await own.put("k", "v", optionsFor());
+  await own.get("k", optionsFor());
+  await own.update("k", () => "v", optionsFor());
+  await own.stm((tx) => tx.put("k", "v", optionsFor()), optionsFor());
   await first(own.kv.pages("k", optionsFor()));
   await first(own.kv.rangeStream("k", optionsFor()));
   const txn = own.txn().if(compare("k", "version", ">", 0, optionsFor()));

@@ -104,8 +104,12 @@ export class TypeBreaks {
         checker.getBaseConstraintOfType(type) ?? checker.getUnknownType(),
       ]);
     if (!isObject(old)) return;
-    // The members of an instance such as Promise<T> lead to ever new instances.
-    if (old.isTypeReference() && now.isTypeReference() && old.getTarget() !== old) {
+    // The members of an instance such as Promise<T> lead to ever new instances, also if the class was not generic before.
+    if (
+      old.isTypeReference() &&
+      now.isTypeReference() &&
+      (old.getTarget() !== old || now.getTarget() !== now)
+    ) {
       this.compare(path, old.getTarget(), now.getTarget());
       compareLists("<>", (type) => (type.isTypeReference() ? checker.getTypeArguments(type) : []));
       return;

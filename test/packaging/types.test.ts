@@ -64,6 +64,17 @@ test.each(
   expect(await runOutput(join(project, "out"))).toBe("true bigint 14 function function");
 });
 
+test("completion offers nothing that only the client itself calls", async () => {
+  const program = `import type { KeptLease, Watcher, Watches } from "quorate/client";
+    type Names<Type> = Record<Extract<keyof Type, string>, 1>;
+    export const watches: Names<Watches> = { watch: 1, requestProgress: 1 };
+    export const watcher: Names<Watcher> = { ready: 1, close: 1, abort: 1, nextRevision: 1, hasEnded: 1 };
+    export const lease: Names<KeptLease> = { id: 1, ID: 1, ttlSeconds: 1, TTL: 1, lost: 1, stop: 1, revoke: 1 };`;
+  writeFileSync(join(project, "names.mts"), program);
+  const options = ["--strict", "--noEmit", "--module", "nodenext"];
+  expect(await succeed(project, "node", compilers["TypeScript 7"](), ...options, "names.mts")).toBe("");
+});
+
 describe("the first example of the client's page works as pasted into a new project", () => {
   const page = readFileSync(join(repositoryRoot, "docs/develop/client.md"), "utf8");
   const [, example] = /```ts\n(.*?)```/s.exec(page)!;

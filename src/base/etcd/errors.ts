@@ -3,6 +3,7 @@
  * `detail.code`. An unexpected failure is an `AssertionError`.
  */
 import type { GrpcCode } from "../grpc-code.js";
+import type { LimitReason } from "./limit-status.js";
 
 type ErrorDetail =
   | {
@@ -11,7 +12,13 @@ type ErrorDetail =
       readonly hadNoEffect?: true;
     }
   /** A failure without a name in etcd. `status` is the gRPC status and `text` the message for the client. */
-  | { readonly code: "Other"; readonly status: GrpcCodeName; readonly text: string };
+  | {
+      readonly code: "Other";
+      readonly status: GrpcCodeName;
+      readonly text: string;
+      /** Set if the request is above a limit of a user or a prefix. */
+      readonly limit?: LimitReason;
+    };
 
 /** The failures that have a name in etcd 3.7, with their gRPC status and text (api/v3rpc/rpctypes). */
 export const failures = {

@@ -1,7 +1,8 @@
 /** `-w fields`: prints one `"Name" : value` per line. */
 
 import { hexId, quoteBytes, quoteText } from "../../base/go/format.js";
-import { AlarmType, type KeyValue, PermissionType, type ResponseHeader } from "../../client/index.js";
+import { AlarmType, PermissionType, type ResponseHeader } from "../../client/index.js";
+import type { KeyValue } from "../../gen/kv.js";
 import {
   answersOf,
   type EndpointHash,

@@ -4,14 +4,8 @@
  */
 
 import { hexId, jsonText } from "../../base/go/format.js";
-import type {
-  Member,
-  RangeResponse,
-  ResponseHeader,
-  ResponseOp,
-  TxnResponse,
-  WatchEvent,
-} from "../../client/index.js";
+import type { Member, ResponseHeader, WatchEvent } from "../../client/index.js";
+import type { RangeResponse, ResponseOp, TxnResponse } from "../../gen/etcdserver.js";
 import type { Printable, Render, WatchAnswer } from "./printable.js";
 
 /** The JSON name, the property of our message and, for a nested message, its shape. */

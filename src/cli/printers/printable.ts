@@ -1,6 +1,9 @@
 /** The data that commands print. Each output format has a file beside this one. */
 
 import type { KeyRange } from "../../client/bytes.js";
+import type { DowngradeAction, Permission, ResponseHeader, WatchEvent } from "../../client/index.js";
+import type { Service } from "../../client/recipes/index.js";
+import type { HashResult } from "../../core/mvcc/compaction-hash.js";
 import type {
   AlarmResponse,
   AuthRoleGetResponse,
@@ -9,7 +12,6 @@ import type {
   AuthUserGetResponse,
   AuthUserListResponse,
   DeleteRangeResponse,
-  DowngradeAction,
   DowngradeResponse,
   HashKVResponse,
   LeaseGrantResponse,
@@ -23,17 +25,12 @@ import type {
   MemberRemoveResponse,
   MemberUpdateResponse,
   MoveLeaderResponse,
-  Permission,
   PutResponse,
   RangeResponse,
-  ResponseHeader,
   ResponseOp,
   StatusResponse,
   TxnResponse,
-  WatchEvent,
-} from "../../client/index.js";
-import type { Service } from "../../client/recipes/index.js";
-import type { HashResult } from "../../core/mvcc/compaction-hash.js";
+} from "../../gen/etcdserver.js";
 import type { SnapshotStatus } from "../../storage/etcd/snapshot-status.js";
 
 export interface EndpointHealth {

@@ -6,13 +6,13 @@ import { escapeControls } from "../../base/text/printed-text.js";
 import type { KeyRange } from "../../client/bytes.js";
 import {
   AlarmType,
-  type KeyValue,
-  type LeaseTimeToLiveResponse,
   type Permission,
   PermissionType,
   prefixEnd,
   type ResponseHeader,
 } from "../../client/index.js";
+import type { LeaseTimeToLiveResponse } from "../../gen/etcdserver.js";
+import type { KeyValue } from "../../gen/kv.js";
 import { answersOf, type Printable, type Render } from "./printable.js";
 import { alignedLines, rowsOf } from "./rows.js";
 

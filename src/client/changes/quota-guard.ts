@@ -1,6 +1,6 @@
 /** Keeps a command that writes much from filling the store. At its quota, a cluster refuses the writes of all clients. */
 import { bytesText } from "../../base/text/quantities.js";
-import { GrpcCode, isClientError } from "../errors.js";
+import { QuorateClientError } from "../errors.js";
 import { ChangeError, isChangeError } from "./change-error.js";
 import type { StoreClient } from "./store-client.js";
 
@@ -10,7 +10,7 @@ const reserveShare = 0.02;
 /** True if the guard or a member has refused a write because of the quota. */
 export function isStoreFull(error: unknown): boolean {
   if (isChangeError(error, "store-full")) return true;
-  return isClientError(error, GrpcCode.ResourceExhausted, "etcdserver: mvcc: database space exceeded");
+  return error instanceof QuorateClientError && error.refusal === "store-full";
 }
 
 export class QuotaGuard {

@@ -13,7 +13,7 @@ import {
 } from "../errors.js";
 import { clientLimits } from "../limits.js";
 import type { SentCall } from "./call-target.js";
-import { readWaiting } from "./status-details.js";
+import { readLimit, readWaiting } from "./status-details.js";
 
 /**
  * Converts foreign errors to `Internal`, so that callers see only one error class. They do not show whether
@@ -53,7 +53,7 @@ export function toClientError(
         endpoint,
         cause,
       )
-    : new QuorateClientError(code, message, isUnknown, endpoint, cause);
+    : new QuorateClientError(code, message, isUnknown, endpoint, cause, readLimit(status));
 }
 
 const servicesOfOneEntry = /^\/(?:etcdserverpb\.(?:KV|Lease|Auth)|v3lockpb\.Lock|v3electionpb\.Election)\//;

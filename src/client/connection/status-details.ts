@@ -1,7 +1,9 @@
 /** Reads the details of a failed call: the google.rpc.Status in its trailers. */
+import { type LimitReason, limitDomain } from "../../base/etcd/limit-status.js";
 import { errorInfoType, type WaitingReason, waitingDomain } from "../../base/etcd/waiting-status.js";
 import { ErrorInfo, Status } from "../../gen/rpc_status.js";
 import type { RpcStatus } from "../../http2/rpc.js";
+import type { Refusal } from "../errors.js";
 
 /** The details of one type. Malformed ones count as absent, because any proxy may have written them. */
 export function detailsOf<Detail>(
@@ -24,4 +26,15 @@ export function readWaiting(status: RpcStatus): WaitingReason | undefined {
   if (info === undefined) return undefined;
   const { name = "", text = "", advice = "" } = info.metadata;
   return { code: info.reason, name, text, advice };
+}
+
+const limitRefusals: ReadonlyMap<string, Refusal> = new Map<LimitReason, Refusal>([
+  ["RATE_LIMIT", "rate-limit"],
+  ["USAGE_LIMIT", "usage-limit"],
+]);
+
+/** The kind of limit that has refused a call. Undefined for any other status. */
+export function readLimit(status: RpcStatus): Refusal | undefined {
+  const info = detailsOf(status, errorInfoType, ErrorInfo).find(({ domain }) => domain === limitDomain);
+  return info && limitRefusals.get(info.reason);
 }

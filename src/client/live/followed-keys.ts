@@ -102,6 +102,11 @@ export class FollowedKeys {
     return this.progress.confirmedMs;
   }
 
+  /** Default deadline of a call in ms. */
+  get callMs(): number {
+    return this.source.callMs;
+  }
+
   add(reader: KeyReader): void {
     this.readers.add(reader);
     if (!this.isRunning) void this.run();

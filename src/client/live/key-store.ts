@@ -16,6 +16,8 @@ export interface StoredChange {
   /** Undefined: the key was deleted. */
   readonly pair: StoredPair | undefined;
   readonly revision: bigint;
+  /** Set if a new read has found the value that the key had at this earlier revision. Only the key's revision has changed then. */
+  readonly sameAsRevision?: bigint;
 }
 
 /** Approximate memory of a pair without its key and value, in bytes. */
@@ -98,7 +100,10 @@ export class KeyStore {
   replace(next: KeyStore, revision: bigint): readonly StoredChange[] {
     const changes: StoredChange[] = [];
     for (const [key, pair] of next.pairs) {
-      if (this.pairs.get(key)?.value !== pair.value) changes.push({ key, pair, revision: pair.revision });
+      const old = this.pairs.get(key);
+      const change = { key, pair, revision: pair.revision };
+      if (old?.value !== pair.value) changes.push(change);
+      else if (old.revision !== pair.revision) changes.push({ ...change, sameAsRevision: old.revision });
     }
     changes.sort((a, b) => (a.revision < b.revision ? -1 : a.revision > b.revision ? 1 : 0));
     for (const key of this.pairs.keys()) {

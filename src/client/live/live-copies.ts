@@ -7,10 +7,9 @@ import { type BytesLike, toBytes, toKeyRange } from "../bytes.js";
 import { canceledBy, GrpcCode, isOverload, type QuorateClientError, unsentError } from "../errors.js";
 import { clientLimits } from "../limits.js";
 import { FollowedKeys } from "./followed-keys.js";
-import type { StoredPair } from "./key-store.js";
 import type { LiveCopy, LiveOptions } from "./live-copy.js";
 import type { LiveSource } from "./live-source.js";
-import { LiveValues } from "./live-values.js";
+import { LiveValues, type PairDecoder } from "./live-values.js";
 import { OpenCopy } from "./open-copy.js";
 
 /** A copy that has a time limit keeps waiting after errors with these codes. */
@@ -25,7 +24,7 @@ export class LiveCopies {
   /** Errors: `QuorateClientError`. */
   async open<Value>(
     key: BytesLike,
-    decode: (pair: StoredPair) => Value,
+    decode: PairDecoder<Value>,
     options: LiveOptions,
   ): Promise<LiveCopy<Value>> {
     if (options.signal?.aborted === true) throw canceledBy(options.signal);
@@ -35,7 +34,14 @@ export class LiveCopies {
     try {
       // Another copy may have read the keys before.
       if (keys.confirmedMs < calledMs) await keys.fresh(options);
-      return new OpenCopy(keys, new LiveValues(decode), options);
+      const copy = new OpenCopy(keys, new LiveValues(decode), options);
+      await copy
+        .allDecoded(calledMs + (options.timeoutMs ?? Infinity), options.signal)
+        .catch((error: unknown) => {
+          copy.close();
+          throw error;
+        });
+      return copy;
     } finally {
       stop();
     }

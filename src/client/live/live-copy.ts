@@ -35,6 +35,11 @@ export interface LiveCopy<Value>
   /** Returns the value from memory, without a request. Undefined if there is no such key. */
   get(key: BytesLike): Value | undefined;
   has(key: BytesLike): boolean;
+  /**
+   * The revision at which the value that `get` returns was written, or 0 if there is none. A transaction can require that it is still the
+   * newest: `compare(prefix + key, "mod", "=", copy.revisionOf(key))`.
+   */
+  revisionOf(key: BytesLike): bigint;
   /** The copy has all changes up to this revision. A transaction can ask if a key has changed since: `compare(key, "mod", ">", revision)`. */
   readonly revision: bigint;
   /**

@@ -39,23 +39,37 @@ export class LiveDecodeError extends Error {
   }
 }
 
-type DecodeResult<Value> = { readonly value: Value } | { readonly error: LiveDecodeError };
+/** `key` is a latin1 string without the prefix. */
+export type PairDecoder<Value> = (stored: StoredPair, key: string) => Value | Promise<Value>;
+
+interface Entry<Value> {
+  readonly value: Value;
+  /** The revision at which this value was written. */
+  readonly revision: bigint;
+}
+
+/** Undefined for a change without a new value. */
+export type DecodeResult<Value> = Entry<Value> | { readonly error: LiveDecodeError } | undefined;
 
 export class LiveValues<Value> {
-  private readonly values = new Map<string, Value>();
+  private readonly values = new Map<string, Entry<Value>>();
   /** The keys in their order, each with its name. Undefined after a key has come or gone: to sort takes longer than all else. */
   private order: readonly (readonly [key: string, name: string])[] | undefined;
   /** The entries, sorted like `order`. The array is never changed, so that a loop over it sees one state. */
   private sorted: readonly (readonly [string, Value])[] | undefined;
 
-  constructor(private readonly decode: (stored: StoredPair) => Value) {}
+  constructor(private readonly decode: PairDecoder<Value>) {}
 
   get size(): number {
     return this.values.size;
   }
 
   get(name: BytesLike): Value | undefined {
-    return this.values.get(keyOfName(name));
+    return this.values.get(keyOfName(name))?.value;
+  }
+
+  revisionOf(name: BytesLike): bigint {
+    return this.values.get(keyOfName(name))?.revision ?? 0n;
   }
 
   has(name: BytesLike): boolean {
@@ -65,32 +79,55 @@ export class LiveValues<Value> {
   entries(): readonly (readonly [string, Value])[] {
     // The keys are latin1 strings, so this is the order of their bytes.
     this.order ??= [...this.values.keys()].sort().map((key) => [key, nameOfKey(key)]);
-    this.sorted ??= this.order.map(([key, name]) => [name, this.values.get(key)!]);
+    this.sorted ??= this.order.map(([key, name]) => [name, this.values.get(key)!.value]);
     return this.sorted;
   }
 
-  apply(changes: readonly StoredChange[]): readonly LiveChange<Value>[] {
-    // First all of them, because `decode` may read the copy.
-    const decoded = changes.map((change) => this.decoded(change));
-    this.sorted = undefined;
-    return changes.map(({ key, revision }, at) => {
-      const result = decoded[at];
-      const oldValue = this.values.get(key);
-      const error = result !== undefined && "error" in result ? result.error : undefined;
-      if (this.values.has(key) !== (result !== undefined)) this.order = undefined;
-      if (result === undefined) this.values.delete(key);
-      else if ("value" in result) this.values.set(key, result.value);
-      const type = result === undefined ? "delete" : "put";
-      return { type, key: nameOfKey(key), oldValue, newValue: this.values.get(key), revision, error };
-    });
+  /** Decodes all changes before any is applied, because `decode` may read the copy. Returns a promise only if `decode` does. */
+  decodeAll(changes: readonly StoredChange[]): DecodeResult<Value>[] | Promise<DecodeResult<Value>[]> {
+    const results = changes.map((change) => this.decoded(change));
+    return results.some((result) => result instanceof Promise)
+      ? Promise.all(results)
+      : (results as DecodeResult<Value>[]);
   }
 
-  private decoded({ key, pair, revision }: StoredChange): DecodeResult<Value> | undefined {
-    if (pair === undefined) return undefined;
+  /** `results`: those of `decodeAll`. */
+  apply(
+    changes: readonly StoredChange[],
+    results: readonly DecodeResult<Value>[],
+  ): readonly LiveChange<Value>[] {
+    this.sorted = undefined;
+    const applied: LiveChange<Value>[] = [];
+    for (const [at, change] of changes.entries()) {
+      const { key, revision, sameAsRevision } = change;
+      const old = this.values.get(key);
+      if (sameAsRevision === undefined) applied.push(this.applyOne(change, results[at]));
+      else if (old?.revision === sameAsRevision) this.values.set(key, { value: old.value, revision });
+    }
+    return applied;
+  }
+
+  private applyOne({ key, revision }: StoredChange, result: DecodeResult<Value>): LiveChange<Value> {
+    const oldValue = this.values.get(key)?.value;
+    const error = result !== undefined && "error" in result ? result.error : undefined;
+    if (this.values.has(key) !== (result !== undefined)) this.order = undefined;
+    if (result === undefined) this.values.delete(key);
+    else if ("value" in result) this.values.set(key, result);
+    const type = result === undefined ? "delete" : "put";
+    return { type, key: nameOfKey(key), oldValue, newValue: this.values.get(key)?.value, revision, error };
+  }
+
+  private decoded(change: StoredChange): DecodeResult<Value> | Promise<DecodeResult<Value>> {
+    const { key, pair, revision, sameAsRevision } = change;
+    if (pair === undefined || sameAsRevision !== undefined) return undefined;
+    const refused = (error: unknown) => ({ error: new LiveDecodeError(nameOfKey(key), revision, error) });
     try {
-      return { value: this.decode(pair) };
+      const value = this.decode(pair, key);
+      return value instanceof Promise
+        ? value.then((late) => ({ value: late, revision }), refused)
+        : { value, revision };
     } catch (error) {
-      return { error: new LiveDecodeError(nameOfKey(key), revision, error) };
+      return refused(error);
     }
   }
 }

@@ -4,24 +4,32 @@ import { canceledBy, GrpcCode, type QuorateClientError, unsentError } from "../e
 import { clientLimits } from "../limits.js";
 import type { CallOptions, ConnectionListener } from "../options.js";
 import { ChangeLoops } from "./change-loop.js";
+import { DecodeQueue } from "./decode-queue.js";
 import type { FollowedKeys, KeyReader } from "./followed-keys.js";
 import { bytesOf, type StoredChange } from "./key-store.js";
 import type { LiveCopy, LiveOptions } from "./live-copy.js";
-import type { LiveChange, LiveValues } from "./live-values.js";
+import type { DecodeResult, LiveChange, LiveValues } from "./live-values.js";
 
 type Entries<Value> = ReturnType<ReadonlyMap<string, Value>["entries"]>;
 type Names = ReturnType<ReadonlyMap<string, unknown>["keys"]>;
 type Values<Value> = ReturnType<ReadonlyMap<string, Value>["values"]>;
 type Listener = NonNullable<ConnectionListener["onConnectionChange"]>;
 
+/** How far a copy has come. */
+interface Position {
+  readonly asOfMs: number;
+  readonly revision: bigint;
+}
+
 export class OpenCopy<Value> implements LiveCopy<Value> {
   private readonly loops = new ChangeLoops<Value>();
   private readonly listeners = new Set<Listener>();
   private problem: QuorateClientError | undefined;
-  /** How far the copy has come, and why no further. */
-  private end:
-    | { readonly error: QuorateClientError; readonly asOfMs: number; readonly revision: bigint }
-    | undefined;
+  private readonly decoding = new DecodeQueue();
+  /** The last known position. It stays behind that of the source while values are decoded, and after the end. */
+  private reached: Position = { asOfMs: 0, revision: 0n };
+  /** Why the copy no longer follows the store. */
+  private end: QuorateClientError | undefined;
   private readonly reader: KeyReader;
   private readonly stopListening: () => void;
 
@@ -35,11 +43,11 @@ export class OpenCopy<Value> implements LiveCopy<Value> {
     this.reader = {
       bytesMax: options.bytesMax ?? clientLimits.clientLiveBytesMax,
       opened() {},
-      changed: (changes) => this.change(changes),
+      changed: (changes) => this.change(changes, true),
       connectionChanged: (problem) => this.report(problem),
       failed: (error) => this.fail(error),
     };
-    this.reportRefused(decoded.apply(source.all()));
+    this.change(source.all(), false);
     source.add(this.reader);
     this.stopListening = onAbort(options.signal, () => this.drop(canceledBy(options.signal)));
   }
@@ -50,6 +58,10 @@ export class OpenCopy<Value> implements LiveCopy<Value> {
 
   get(key: BytesLike): Value | undefined {
     return this.decoded.get(key);
+  }
+
+  revisionOf(key: BytesLike): bigint {
+    return this.decoded.revisionOf(key);
   }
 
   has(key: BytesLike): boolean {
@@ -84,16 +96,25 @@ export class OpenCopy<Value> implements LiveCopy<Value> {
   }
 
   get revision(): bigint {
-    return (this.end ?? this.source).revision;
+    return this.position().revision;
   }
 
   get asOf(): Date {
-    return new Date((this.end ?? this.source).asOfMs);
+    return new Date(this.position().asOfMs);
   }
 
   async fresh(options: CallOptions = {}): Promise<void> {
-    if (this.end !== undefined) throw this.end.error;
+    if (this.end !== undefined) throw this.end;
+    const deadlineMs = performance.now() + (options.timeoutMs ?? this.source.callMs);
     await this.source.fresh(options);
+    await this.allDecoded(deadlineMs, options.signal);
+  }
+
+  /** Resolves when the changes that have arrived so far are visible. Errors: `QuorateClientError`. */
+  async allDecoded(deadlineMs: number, signal: AbortSignal | undefined): Promise<void> {
+    if (this.decoding.isIdle) return;
+    await this.decoding.done(Math.max(0, deadlineMs - performance.now()), signal);
+    if (this.end !== undefined) throw this.end;
   }
 
   onConnectionChange(listener: Listener): () => void {
@@ -118,10 +139,33 @@ export class OpenCopy<Value> implements LiveCopy<Value> {
     for (const entry of this.decoded.entries()) yield show(entry);
   }
 
-  private change(stored: readonly StoredChange[]): void {
-    const changes = this.decoded.apply(stored);
-    if (changes.length > 0) this.loops.push(changes, bytesOf(stored));
-    this.reportRefused(changes);
+  private position(): Position {
+    if (this.end === undefined && this.decoding.isIdle) this.reached = positionOf(this.source);
+    return this.reached;
+  }
+
+  /** `isNews`: false for the keys that the copy begins with, which its loops do not get. */
+  private change(stored: readonly StoredChange[], isNews: boolean): void {
+    const bytes = bytesOf(stored);
+    const position = positionOf(this.source);
+    const show = (results: readonly DecodeResult<Value>[]): undefined => {
+      if (this.end !== undefined) return;
+      const changes = this.decoded.apply(stored, results);
+      this.reached = position;
+      if (isNews && changes.length > 0) this.loops.push(changes, bytes);
+      this.reportRefused(changes);
+    };
+    this.decoding.add(bytes, () => {
+      if (this.end !== undefined) return undefined;
+      const results = this.decoded.decodeAll(stored);
+      return results instanceof Promise ? results.then(show) : show(results);
+    });
+    const bytesMax = clientLimits.clientLiveBacklogBytesMax;
+    // One batch may have any size.
+    if (this.decoding.waitingBytes - bytes > bytesMax) {
+      const text = `decode is too slow: more than ${bytesMax} bytes of changes wait for it`;
+      this.fail(unsentError(GrpcCode.ResourceExhausted, text));
+    }
   }
 
   private reportRefused(changes: readonly LiveChange<Value>[]): void {
@@ -153,9 +197,13 @@ export class OpenCopy<Value> implements LiveCopy<Value> {
 
   private leave(error: QuorateClientError): void {
     if (this.end !== undefined) return;
-    const { asOfMs, revision } = this.source;
-    this.end = { error, asOfMs, revision };
+    this.position();
+    this.end = error;
     this.source.remove(this.reader);
     this.stopListening?.();
   }
+}
+
+function positionOf({ asOfMs, revision }: FollowedKeys): Position {
+  return { asOfMs, revision };
 }

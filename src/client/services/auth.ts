@@ -1,47 +1,47 @@
 /** The Auth service: users, roles and their permissions. */
 
 import { Permission_Type } from "../../gen/auth.js";
-import {
-  AuthDefinition,
-  type AuthDisableResponse,
-  type AuthEnableResponse,
-  type AuthRoleAddResponse,
-  type AuthRoleDeleteResponse,
-  type AuthRoleGetResponse,
-  type AuthRoleGrantPermissionResponse,
-  type AuthRoleListResponse,
-  type AuthRoleRevokePermissionResponse,
-  type AuthStatusResponse,
-  type AuthUserAddResponse,
-  type AuthUserChangePasswordResponse,
-  type AuthUserDeleteResponse,
-  type AuthUserGetResponse,
-  type AuthUserGrantRoleResponse,
-  type AuthUserListResponse,
-  type AuthUserRevokeRoleResponse,
-} from "../../gen/etcdserver.js";
+import { AuthDefinition } from "../../gen/etcdserver.js";
 import { type BytesLike, type RangeOptions, toKeyRange } from "../bytes.js";
 import type { Connection } from "../connection/connection.js";
-import { clientMethod } from "../connection/method.js";
 import type { CallOptions } from "../options.js";
+import type {
+  AuthDisableResponse,
+  AuthEnableResponse,
+  AuthRoleAddResponse,
+  AuthRoleDeleteResponse,
+  AuthRoleGetResponse,
+  AuthRoleGrantPermissionResponse,
+  AuthRoleListResponse,
+  AuthRoleRevokePermissionResponse,
+  AuthStatusResponse,
+  AuthUserAddResponse,
+  AuthUserChangePasswordResponse,
+  AuthUserDeleteResponse,
+  AuthUserGetResponse,
+  AuthUserGrantRoleResponse,
+  AuthUserListResponse,
+  AuthUserRevokeRoleResponse,
+} from "../responses.js";
+import { serviceMethod } from "./service-method.js";
 
 const methods = {
-  enable: clientMethod(AuthDefinition, "authEnable", "write"),
-  disable: clientMethod(AuthDefinition, "authDisable", "write"),
-  status: clientMethod(AuthDefinition, "authStatus", "read"),
-  userAdd: clientMethod(AuthDefinition, "userAdd", "write"),
-  userGet: clientMethod(AuthDefinition, "userGet", "read"),
-  userList: clientMethod(AuthDefinition, "userList", "read"),
-  userDelete: clientMethod(AuthDefinition, "userDelete", "write"),
-  userChangePassword: clientMethod(AuthDefinition, "userChangePassword", "write"),
-  userGrantRole: clientMethod(AuthDefinition, "userGrantRole", "write"),
-  userRevokeRole: clientMethod(AuthDefinition, "userRevokeRole", "write"),
-  roleAdd: clientMethod(AuthDefinition, "roleAdd", "write"),
-  roleGet: clientMethod(AuthDefinition, "roleGet", "read"),
-  roleList: clientMethod(AuthDefinition, "roleList", "read"),
-  roleDelete: clientMethod(AuthDefinition, "roleDelete", "write"),
-  roleGrantPermission: clientMethod(AuthDefinition, "roleGrantPermission", "write"),
-  roleRevokePermission: clientMethod(AuthDefinition, "roleRevokePermission", "write"),
+  enable: serviceMethod(AuthDefinition, "authEnable", "write"),
+  disable: serviceMethod(AuthDefinition, "authDisable", "write"),
+  status: serviceMethod(AuthDefinition, "authStatus", "read"),
+  userAdd: serviceMethod(AuthDefinition, "userAdd", "write"),
+  userGet: serviceMethod(AuthDefinition, "userGet", "read"),
+  userList: serviceMethod(AuthDefinition, "userList", "read"),
+  userDelete: serviceMethod(AuthDefinition, "userDelete", "write"),
+  userChangePassword: serviceMethod(AuthDefinition, "userChangePassword", "write"),
+  userGrantRole: serviceMethod(AuthDefinition, "userGrantRole", "write"),
+  userRevokeRole: serviceMethod(AuthDefinition, "userRevokeRole", "write"),
+  roleAdd: serviceMethod(AuthDefinition, "roleAdd", "write"),
+  roleGet: serviceMethod(AuthDefinition, "roleGet", "read"),
+  roleList: serviceMethod(AuthDefinition, "roleList", "read"),
+  roleDelete: serviceMethod(AuthDefinition, "roleDelete", "write"),
+  roleGrantPermission: serviceMethod(AuthDefinition, "roleGrantPermission", "write"),
+  roleRevokePermission: serviceMethod(AuthDefinition, "roleRevokePermission", "write"),
 };
 
 /** How a new user identifies itself. */

@@ -1,29 +1,29 @@
 /** The Cluster service: lists and changes the members of the cluster. */
-import {
-  ClusterDefinition,
-  type MemberListResponse,
-  type MemberPromoteResponse,
-  type MemberRemoveResponse,
-  type MemberUpdateResponse,
-} from "../../gen/etcdserver.js";
+import { ClusterDefinition } from "../../gen/etcdserver.js";
 import { ClusterDefinition as OwnClusterDefinition } from "../../gen/quorate.js";
 import type { Connection } from "../connection/connection.js";
-import { clientMethod } from "../connection/method.js";
 import { type NamedAddition, type NamedMembers, namedAddition, namedMembers } from "../names.js";
 import type { CallOptions } from "../options.js";
+import type {
+  MemberListResponse,
+  MemberPromoteResponse,
+  MemberRemoveResponse,
+  MemberUpdateResponse,
+} from "../responses.js";
+import { serviceMethod } from "./service-method.js";
 
-const listMethod = clientMethod(ClusterDefinition, "memberList", "read", namedMembers);
-const addMethod = clientMethod(ClusterDefinition, "memberAdd", "write", namedAddition);
-const removeMethod = clientMethod(ClusterDefinition, "memberRemove", "write", namedMembers);
-const updateMethod = clientMethod(ClusterDefinition, "memberUpdate", "write", namedMembers);
-const promoteMethod = clientMethod(ClusterDefinition, "memberPromote", "write", namedMembers);
+const listMethod = serviceMethod(ClusterDefinition, "memberList", "read", namedMembers);
+const addMethod = serviceMethod(ClusterDefinition, "memberAdd", "write", namedAddition);
+const removeMethod = serviceMethod(ClusterDefinition, "memberRemove", "write", namedMembers);
+const updateMethod = serviceMethod(ClusterDefinition, "memberUpdate", "write", namedMembers);
+const promoteMethod = serviceMethod(ClusterDefinition, "memberPromote", "write", namedMembers);
 
 // The methods that etcd lacks.
-const addPlannedMethod = clientMethod(OwnClusterDefinition, "memberAddPlanned", "write", namedAddition);
-const replaceMethod = clientMethod(OwnClusterDefinition, "memberReplace", "write", namedAddition);
-const repairMethod = clientMethod(OwnClusterDefinition, "memberRepair", "write", namedAddition);
-const scaleMethod = clientMethod(OwnClusterDefinition, "memberScale", "write", namedMembers);
-const forceMethod = clientMethod(OwnClusterDefinition, "memberForce", "write", namedMembers);
+const addPlannedMethod = serviceMethod(OwnClusterDefinition, "memberAddPlanned", "write", namedAddition);
+const replaceMethod = serviceMethod(OwnClusterDefinition, "memberReplace", "write", namedAddition);
+const repairMethod = serviceMethod(OwnClusterDefinition, "memberRepair", "write", namedAddition);
+const scaleMethod = serviceMethod(OwnClusterDefinition, "memberScale", "write", namedMembers);
+const forceMethod = serviceMethod(OwnClusterDefinition, "memberForce", "write", namedMembers);
 
 /** Lists and changes the members. Available as `client.cluster`. */
 export class Cluster {

@@ -6,13 +6,14 @@
 
 import { onAbort } from "../../base/async/on-abort.js";
 import { setTimeout, type Timer } from "../../base/timers.js";
-import type { LeaseKeepAliveResponse, ResponseHeader } from "../../gen/etcdserver.js";
+import type { ResponseHeader } from "../../gen/etcdserver.js";
 import { brandErrors } from "../error-brand.js";
 import { GrpcCode, isClientError, QuorateClientError } from "../errors.js";
 import { clientLimits } from "../limits.js";
 import { awaitRelease, lossController } from "../loss.js";
 import type { LeaseNames } from "../names.js";
 import type { CallOptions } from "../options.js";
+import type { LeaseKeepAliveResponse } from "../responses.js";
 
 /** Renewals per TTL while the member answers, as in etcd's client. */
 const renewalsPerTtl = 3;
@@ -165,17 +166,17 @@ export class KeptLease implements AsyncDisposable {
     return awaitRelease(this.revoke(), this.lost).catch(() => {});
   }
 
-  /** True if it comes from `keepAlive`, so that it may have had another owner. */
+  /** @internal True if it comes from `keepAlive`, so that it may have had another owner. */
   get isInherited(): boolean {
     return this.known === undefined;
   }
 
-  /** Calls `listener` after each renewal that may come from another server than the one before it. */
+  /** @internal Calls `listener` after each renewal that may come from another server than the one before it. */
   onOtherServer(listener: () => void): void {
     this.servers.listeners.push(listener);
   }
 
-  /** Requests a renewal now. Called when a new stream is open. */
+  /** @internal Requests a renewal now. Called when a new stream is open. */
   ask(): void {
     if (this.hasEnded) return;
     const stream = this.owner.send(this.id);
@@ -186,7 +187,7 @@ export class KeptLease implements AsyncDisposable {
     this.schedule();
   }
 
-  /** `stream`: its number. The answers of slow members count too. */
+  /** @internal `stream`: its number. The answers of slow members count too. */
   answered(response: LeaseKeepAliveResponse & LeaseNames, stream: number): void {
     const askedAtMs = this.askedOnMs.get(stream);
     if (this.hasEnded || askedAtMs === undefined) return;
@@ -207,23 +208,24 @@ export class KeptLease implements AsyncDisposable {
     this.options.onRenewed?.(response);
   }
 
-  /** The stream did not answer in time. `ask` follows when another one is open. */
+  /** @internal The stream did not answer in time. `ask` follows when another one is open. */
   streamGivenUp(): void {
     this.awaitStream();
   }
 
-  /** The stream broke, so that the unanswered renewal is lost. */
+  /** @internal The stream broke, so that the unanswered renewal is lost. */
   interrupted(error: QuorateClientError): void {
     this.lastError = error;
     this.awaitStream();
   }
 
-  /** The server says that there is no such lease. */
+  /** @internal The server says that there is no such lease. */
   isGone(): void {
     const text = `lease ${this.id.toString(16)} expired or was revoked`;
     this.lose(new LeaseLostError(GrpcCode.NotFound, text, this.id, undefined));
   }
 
+  /** @internal */
   lose(error: LeaseLostError): void {
     if (this.hasEnded) return;
     this.hasEnded = true;

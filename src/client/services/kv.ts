@@ -1,17 +1,11 @@
 /** The KV service: reads, writes, transactions and compaction. */
 import { limits } from "../../base/limits.js";
-import {
-  type CompactionResponse,
-  type DeleteRangeResponse,
-  KVDefinition,
-  type RangeResponse,
-  TxnRequest,
-} from "../../gen/etcdserver.js";
+import { KVDefinition, TxnRequest } from "../../gen/etcdserver.js";
 import { type BytesLike, type IntegerLike, toKeyRange } from "../bytes.js";
 import type { Connection } from "../connection/connection.js";
-import { clientMethod } from "../connection/method.js";
 import { GrpcCode, unsentError } from "../errors.js";
 import type { CallOptions } from "../options.js";
+import type { CompactionResponse, DeleteRangeResponse, RangeChunk, RangeResponse } from "../responses.js";
 import { checkOptions } from "../unknown-options.js";
 import type { Leases } from "./lease.js";
 import {
@@ -26,14 +20,15 @@ import {
 } from "./operation.js";
 import { type Paging, pagesOf } from "./pages.js";
 import { type PutResult, putWithTtl } from "./put-ttl.js";
-import { TxnBuilder } from "./txn.js";
+import { serviceMethod } from "./service-method.js";
+import { TxnBuilder, withResults } from "./txn.js";
 
-const rangeMethod = clientMethod(KVDefinition, "range", "read");
-const streamMethod = clientMethod(KVDefinition, "rangeStream", "read");
-const putMethod = clientMethod(KVDefinition, "put", "write");
-const deleteMethod = clientMethod(KVDefinition, "deleteRange", "write");
-const compactMethod = clientMethod(KVDefinition, "compact", "write");
-const txnMethod = { ...clientMethod(KVDefinition, "txn", "write"), encode: encodeTxnRequest };
+const rangeMethod = serviceMethod(KVDefinition, "range", "read");
+const streamMethod = serviceMethod(KVDefinition, "rangeStream", "read");
+const putMethod = serviceMethod(KVDefinition, "put", "write");
+const deleteMethod = serviceMethod(KVDefinition, "deleteRange", "write");
+const compactMethod = serviceMethod(KVDefinition, "compact", "write");
+const txnMethod = { ...serviceMethod(KVDefinition, "txn", "write", withResults), encode: encodeTxnRequest };
 
 export interface CompactOptions extends CallOptions {
   /**
@@ -84,15 +79,15 @@ export class Kv {
   async *rangeStream(
     key: BytesLike,
     options: GetOptions & CallOptions = {},
-  ): AsyncGenerator<RangeResponse, void, undefined> {
+  ): AsyncGenerator<RangeChunk, void, undefined> {
     const chunks = this.connection.serverStream(streamMethod, rangeRequest(key, options), options);
     for await (const chunk of chunks) if (chunk.rangeResponse !== undefined) yield chunk.rangeResponse;
   }
 
   /**
-   * Writes a key. The client never sends a write twice. Errors: NotFound if the lease does not exist;
-   * InvalidArgument if `ignoreValue` or `ignoreLease` is set and the key does not exist; ResourceExhausted if
-   * the store is full.
+   * Writes a key. The client sends it again only if it certainly had no effect. Errors: NotFound if the lease does not exist;
+   * InvalidArgument if `ignoreValue` or `ignoreLease` is set and the key does not exist; ResourceExhausted with
+   * a `refusal` if the store is full or a limit is reached.
    *
    *     const { lease } = await client.kv.put("cache/a", "1", { ttl: 60 });
    */
@@ -111,7 +106,7 @@ export class Kv {
 
   /**
    * Deletes a key or a range of keys in one revision. `deleted` in the response is the number of deleted
-   * keys. The client never sends a deletion twice.
+   * keys. The client sends it again only if it certainly had no effect.
    */
   delete(key: BytesLike, options: DeleteOptions & CallOptions = {}): Promise<DeleteRangeResponse> {
     return this.connection.unary(deleteMethod, deleteRequest(key, options), options);

@@ -1,20 +1,18 @@
 import { setTimeout, type Timer } from "../../base/timers.js";
-import {
-  LeaseDefinition,
-  type LeaseGrantResponse,
-  type LeaseKeepAliveRequest,
-  type LeaseKeepAliveResponse,
-  type LeaseRevokeResponse,
-  type LeaseTimeToLiveResponse,
-} from "../../gen/etcdserver.js";
+import { LeaseDefinition, type LeaseKeepAliveRequest } from "../../gen/etcdserver.js";
 import type { IntegerLike } from "../bytes.js";
 import type { Connection } from "../connection/connection.js";
-import { clientMethod } from "../connection/method.js";
 import { ReconnectingStream } from "../connection/reconnecting-stream.js";
 import { ClosedError, GrpcCode, QuorateClientError, unsentError } from "../errors.js";
 import { clientLimits } from "../limits.js";
 import { type LeaseNames, type NamedLeases, namedLease, namedLeases } from "../names.js";
 import type { CallOptions } from "../options.js";
+import type {
+  LeaseGrantResponse,
+  LeaseKeepAliveResponse,
+  LeaseRevokeResponse,
+  LeaseTimeToLiveResponse,
+} from "../responses.js";
 import { checkOptions } from "../unknown-options.js";
 import {
   type KeepAliveOptions,
@@ -24,12 +22,13 @@ import {
   type LeaseOwner,
 } from "./kept-lease.js";
 import { type KeptLeaseMessage, keptLeasesChannel } from "./kept-leases-channel.js";
+import { serviceMethod } from "./service-method.js";
 
-const grantMethod = clientMethod(LeaseDefinition, "leaseGrant", "write", namedLease);
-const revokeMethod = clientMethod(LeaseDefinition, "leaseRevoke", "write");
-const keepAliveMethod = clientMethod(LeaseDefinition, "leaseKeepAlive", "read", namedLease);
-const timeToLiveMethod = clientMethod(LeaseDefinition, "leaseTimeToLive", "read", namedLease);
-const listMethod = clientMethod(LeaseDefinition, "leaseLeases", "read", namedLeases);
+const grantMethod = serviceMethod(LeaseDefinition, "leaseGrant", "write", namedLease);
+const revokeMethod = serviceMethod(LeaseDefinition, "leaseRevoke", "write");
+const keepAliveMethod = serviceMethod(LeaseDefinition, "leaseKeepAlive", "read", namedLease);
+const timeToLiveMethod = serviceMethod(LeaseDefinition, "leaseTimeToLive", "read", namedLease);
+const listMethod = serviceMethod(LeaseDefinition, "leaseLeases", "read", namedLeases);
 
 export interface GrantOptions extends CallOptions {
   /** The id of the new lease. Default: the server chooses one. */
@@ -48,7 +47,7 @@ export class Leases {
 
   /**
    * Creates a lease with a TTL in whole seconds. The server may choose a longer one; see `ttlSeconds` in the
-   * response, whose `id` is the lease to pass to `put`. The client never sends the request twice. Errors: AlreadyExists or FailedPrecondition if the id
+   * response, whose `id` is the lease to pass to `put`. The client sends the request again only if it certainly had no effect. Errors: AlreadyExists or FailedPrecondition if the id
    * is in use; OutOfRange for more than 9,000,000,000 s.
    */
   grant(ttlSeconds: IntegerLike, options: GrantOptions = {}): Promise<LeaseGrantResponse & LeaseNames> {

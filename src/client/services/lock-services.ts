@@ -2,28 +2,29 @@
  * The Lock and Election services, in which the server itself manages locks and elections (etcd's v3lock and
  * v3election).
  */
-import {
-  type CampaignResponse,
-  ElectionDefinition,
-  type LeaderKey,
-  type LeaderResponse,
-  type ProclaimResponse,
-  type ResignResponse,
-} from "../../gen/election.js";
-import { LockDefinition, type LockResponse, type UnlockResponse } from "../../gen/lock.js";
+import { ElectionDefinition, type LeaderKey } from "../../gen/election.js";
+import { LockDefinition } from "../../gen/lock.js";
 import { type BytesLike, type IntegerLike, toBytes } from "../bytes.js";
 import type { ClientMethod, Connection } from "../connection/connection.js";
-import { clientMethod } from "../connection/method.js";
 import type { CallOptions } from "../options.js";
+import type {
+  CampaignResponse,
+  LeaderResponse,
+  LockResponse,
+  ProclaimResponse,
+  ResignResponse,
+  UnlockResponse,
+} from "../responses.js";
+import { serviceMethod } from "./service-method.js";
 
-const lockMethod = waiting(clientMethod(LockDefinition, "lock", "write"));
-const unlockMethod = clientMethod(LockDefinition, "unlock", "write");
+const lockMethod = waiting(serviceMethod(LockDefinition, "lock", "write"));
+const unlockMethod = serviceMethod(LockDefinition, "unlock", "write");
 
-const campaignMethod = waiting(clientMethod(ElectionDefinition, "campaign", "write"));
-const proclaimMethod = clientMethod(ElectionDefinition, "proclaim", "write");
-const leaderMethod = clientMethod(ElectionDefinition, "leader", "read");
-const observeMethod = waiting(clientMethod(ElectionDefinition, "observe", "read"));
-const resignMethod = clientMethod(ElectionDefinition, "resign", "write");
+const campaignMethod = waiting(serviceMethod(ElectionDefinition, "campaign", "write"));
+const proclaimMethod = serviceMethod(ElectionDefinition, "proclaim", "write");
+const leaderMethod = serviceMethod(ElectionDefinition, "leader", "read");
+const observeMethod = waiting(serviceMethod(ElectionDefinition, "observe", "read"));
+const resignMethod = serviceMethod(ElectionDefinition, "resign", "write");
 
 function waiting<Request, Response>(
   method: ClientMethod<Request, Response>,

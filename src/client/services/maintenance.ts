@@ -3,31 +3,35 @@ import {
   type AlarmMember,
   AlarmRequest_AlarmAction,
   AlarmType,
-  type DefragmentResponse,
   DowngradeRequest_DowngradeAction,
-  type DowngradeResponse,
-  type HashKVResponse,
   MaintenanceDefinition,
-  type MoveLeaderResponse,
-  type SnapshotResponse,
-  type StatusResponse,
 } from "../../gen/etcdserver.js";
-import { type BackupCheckResponse, BackupsDefinition } from "../../gen/quorate.js";
+import { BackupsDefinition } from "../../gen/quorate.js";
 import type { IntegerLike } from "../bytes.js";
 import type { Connection } from "../connection/connection.js";
-import { clientMethod } from "../connection/method.js";
 import { type NamedAlarms, namedAlarms } from "../names.js";
 import type { CallOptions, EndpointCallOptions } from "../options.js";
+import type {
+  BackupCheckResponse,
+  DefragmentResponse,
+  DowngradeResponse,
+  HashKVResponse,
+  MaybeHeaded,
+  MoveLeaderResponse,
+  SnapshotResponse,
+  StatusResponse,
+} from "../responses.js";
+import { serviceMethod } from "./service-method.js";
 
-const alarmListMethod = clientMethod(MaintenanceDefinition, "alarm", "read", namedAlarms);
-const alarmDisarmMethod = clientMethod(MaintenanceDefinition, "alarm", "write", namedAlarms);
-const statusMethod = clientMethod(MaintenanceDefinition, "status", "read");
-const hashKvMethod = clientMethod(MaintenanceDefinition, "hashKV", "read");
-const defragmentMethod = clientMethod(MaintenanceDefinition, "defragment", "write");
-const moveLeaderMethod = clientMethod(MaintenanceDefinition, "moveLeader", "write");
-const downgradeMethod = clientMethod(MaintenanceDefinition, "downgrade", "write");
-const snapshotMethod = clientMethod(MaintenanceDefinition, "snapshot", "read");
-const backupCheckMethod = clientMethod(BackupsDefinition, "backupCheck", "read");
+const alarmListMethod = serviceMethod(MaintenanceDefinition, "alarm", "read", namedAlarms);
+const alarmDisarmMethod = serviceMethod(MaintenanceDefinition, "alarm", "write", namedAlarms);
+const statusMethod = serviceMethod(MaintenanceDefinition, "status", "read");
+const hashKvMethod = serviceMethod(MaintenanceDefinition, "hashKV", "read");
+const defragmentMethod = serviceMethod(MaintenanceDefinition, "defragment", "write");
+const moveLeaderMethod = serviceMethod(MaintenanceDefinition, "moveLeader", "write");
+const downgradeMethod = serviceMethod(MaintenanceDefinition, "downgrade", "write");
+const snapshotMethod = serviceMethod(MaintenanceDefinition, "snapshot", "read");
+const backupCheckMethod = serviceMethod(BackupsDefinition, "backupCheck", "read");
 /** A member waits 8 s for its bucket, which is longer than the usual deadline of a call. */
 const backupCheckMs = 15_000;
 
@@ -72,7 +76,7 @@ export class Maintenance {
    * Disarms one alarm. Without `member`, disarms all active alarms one after the other; the response then
    * lists all of them and has no `header`, because it combines any number of calls.
    */
-  async alarmDisarm(member?: AlarmMember, options: CallOptions = {}): Promise<NamedAlarms> {
+  async alarmDisarm(member?: AlarmMember, options: CallOptions = {}): Promise<MaybeHeaded<NamedAlarms>> {
     if (member !== undefined) {
       const request = { ...member, action: AlarmRequest_AlarmAction.DEACTIVATE };
       return this.connection.unary(alarmDisarmMethod, request, options);

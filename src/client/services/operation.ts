@@ -12,7 +12,19 @@ import {
 } from "../../gen/etcdserver.js";
 import { type BytesLike, type IntegerLike, type RangeOptions, toBytes, toKeyRange } from "../bytes.js";
 import { GrpcCode, unsentError } from "../errors.js";
+import type { DeleteRangeResponse, PutResponse, RangeResponse } from "../responses.js";
 import { checkOptions, checkPutOptions, warnOfUnusedTtl } from "../unknown-options.js";
+
+declare const resultType: unique symbol;
+
+/** One operation of a transaction, from `get`, `put`, `del` or `asOperation`. */
+export interface Operation<Result = unknown> extends RequestOp {
+  /** Only the compiler knows this property. */
+  readonly [resultType]?: Result;
+}
+
+/** A lease: its id, or an object that has it, such as a session or the result of `leases.keep` or `leases.grant`. */
+export type LeaseLike = IntegerLike | { readonly id: bigint };
 
 export interface GetOptions extends RangeOptions {
   /**
@@ -49,8 +61,8 @@ export interface GetOptions extends RangeOptions {
 }
 
 export interface PutOptions {
-  /** Attach the key to the lease with this id; the key is deleted when the lease ends. Default: 0, no lease. */
-  readonly lease?: IntegerLike | undefined;
+  /** Attach the key to this lease; the key is deleted when the lease ends. Default: 0, no lease. */
+  readonly lease?: LeaseLike | undefined;
   /** Return the previous key-value pair as `prevKv`. */
   readonly prevKv?: boolean | undefined;
   /** Keep the current value; pass an empty `value`. Errors: InvalidArgument if the key does not exist. */
@@ -122,11 +134,19 @@ export function rangeRequest(key: BytesLike, options: GetOptions): RangeRequest 
   };
 }
 
+/** Errors: `QuorateClientError` InvalidArgument for an object without an id, which a program without types can give. */
+export function leaseIdOf(lease: LeaseLike | undefined): bigint {
+  if (typeof lease !== "object" || lease === null) return BigInt(lease ?? 0);
+  if (typeof lease.id === "bigint") return lease.id;
+  const given = lease instanceof Promise ? "a promise: await it" : "an object without an id";
+  throw unsentError(GrpcCode.InvalidArgument, `lease is a lease, a session or an id, and not ${given}`);
+}
+
 export function putRequest(key: BytesLike, value: BytesLike, options: PutOptions): PutRequest {
   return {
     key: toBytes(key),
     value: toBytes(value),
-    lease: BigInt(options.lease ?? 0),
+    lease: leaseIdOf(options.lease),
     prevKv: options.prevKv === true,
     ignoreValue: options.ignoreValue === true,
     ignoreLease: options.ignoreLease === true,
@@ -138,7 +158,7 @@ export function hasTtl(options: PutOptions & TtlOptions): boolean {
   checkPutOptions(options);
   const ttl = options.ttl ?? 0;
   if (ttl === 0 || ttl === 0n) return false;
-  const namesLease = BigInt(options.lease ?? 0) !== 0n || options.ignoreLease === true;
+  const namesLease = leaseIdOf(options.lease) !== 0n || options.ignoreLease === true;
   if (namesLease) warnOfUnusedTtl();
   return !namesLease;
 }
@@ -148,13 +168,13 @@ export function deleteRequest(key: BytesLike, options: DeleteOptions): DeleteRan
 }
 
 /** A read as one operation of a transaction. It sees the writes before it in the same branch. */
-export function get(key: BytesLike, options: GetOptions = {}): RequestOp {
+export function get(key: BytesLike, options: GetOptions = {}): Operation<RangeResponse> {
   checkOptions(options);
   return { request: { $case: "requestRange", value: rangeRequest(key, options) } };
 }
 
 /** A write as one operation of a transaction. Each branch may write a key only once. Errors: InvalidArgument for a `ttl` without a lease. */
-export function put(key: BytesLike, value: BytesLike, options: PutOptions = {}): RequestOp {
+export function put(key: BytesLike, value: BytesLike, options: PutOptions = {}): Operation<PutResponse> {
   checkOptions(options);
   if (hasTtl(options)) {
     const text =
@@ -165,7 +185,7 @@ export function put(key: BytesLike, value: BytesLike, options: PutOptions = {}):
 }
 
 /** A deletion as one operation of a transaction. */
-export function del(key: BytesLike, options: DeleteOptions = {}): RequestOp {
+export function del(key: BytesLike, options: DeleteOptions = {}): Operation<DeleteRangeResponse> {
   checkOptions(options);
   return { request: { $case: "requestDeleteRange", value: deleteRequest(key, options) } };
 }

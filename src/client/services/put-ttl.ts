@@ -1,10 +1,10 @@
 /** A put with a TTL: it grants a lease, and writes the key with it. */
-import type { LeaseGrantResponse, PutResponse } from "../../gen/etcdserver.js";
 import type { IntegerLike } from "../bytes.js";
 import { awaitWithin, deadlineAfter } from "../connection/call.js";
 import { GrpcCode, QuorateClientError, unsentError } from "../errors.js";
 import type { LeaseNames } from "../names.js";
 import type { CallOptions } from "../options.js";
+import type { LeaseGrantResponse, PutResponse } from "../responses.js";
 import type { Leases } from "./lease.js";
 import type { PutOptions, TtlOptions } from "./operation.js";
 
@@ -53,5 +53,5 @@ export async function putWithTtl(
 /** Whatever became of the grant, the put was not sent. */
 function notWritten(error: unknown): never {
   if (!(error instanceof QuorateClientError && error.mayHaveBeenApplied)) throw error;
-  throw new QuorateClientError(error.code, error.message, false, error.endpoint, error.cause);
+  throw new QuorateClientError(error.code, error.message, false, error.endpoint, error.cause, error.refusal);
 }

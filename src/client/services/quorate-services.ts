@@ -2,39 +2,41 @@
 import { newMessage } from "../../base/protobuf/new-message.js";
 import {
   AuditSearchRequest,
-  type AuditSearchResponse,
-  type ClientCloseResponse,
-  type ClientListResponse,
   ClientsDefinition,
   KeyListRequest,
-  type KeyListResponse,
   KeysDefinition,
-  type LimitListResponse,
-  type LimitSetResponse,
   LimitsDefinition,
   LoadDefinition,
-  type MemberLoadResponse,
   RecordsDefinition,
-  type RevisionTimesResponse,
-  type SlowRequestsResponse,
   type UsageLimit,
 } from "../../gen/quorate.js";
 import { type BytesLike, type IntegerLike, toBytes } from "../bytes.js";
 import type { Connection } from "../connection/connection.js";
-import { clientMethod } from "../connection/method.js";
 import type { CallOptions, EndpointCallOptions } from "../options.js";
+import type {
+  AuditSearchResponse,
+  ClientCloseResponse,
+  ClientListResponse,
+  KeyListResponse,
+  LimitListResponse,
+  LimitSetResponse,
+  MemberLoadResponse,
+  RevisionTimesResponse,
+  SlowRequestsResponse,
+} from "../responses.js";
 import { checkOptions } from "../unknown-options.js";
+import { serviceMethod } from "./service-method.js";
 
 const methods = {
-  keyList: clientMethod(KeysDefinition, "keyList", "read"),
-  limitSet: clientMethod(LimitsDefinition, "limitSet", "write"),
-  limitList: clientMethod(LimitsDefinition, "limitList", "read"),
-  load: clientMethod(LoadDefinition, "memberLoad", "read"),
-  clientList: clientMethod(ClientsDefinition, "clientList", "read"),
-  clientClose: clientMethod(ClientsDefinition, "clientClose", "write"),
-  audit: clientMethod(RecordsDefinition, "auditSearch", "read"),
-  slow: clientMethod(RecordsDefinition, "slowRequests", "read"),
-  times: clientMethod(RecordsDefinition, "revisionTimes", "read"),
+  keyList: serviceMethod(KeysDefinition, "keyList", "read"),
+  limitSet: serviceMethod(LimitsDefinition, "limitSet", "write"),
+  limitList: serviceMethod(LimitsDefinition, "limitList", "read"),
+  load: serviceMethod(LoadDefinition, "memberLoad", "read"),
+  clientList: serviceMethod(ClientsDefinition, "clientList", "read"),
+  clientClose: serviceMethod(ClientsDefinition, "clientClose", "write"),
+  audit: serviceMethod(RecordsDefinition, "auditSearch", "read"),
+  slow: serviceMethod(RecordsDefinition, "slowRequests", "read"),
+  times: serviceMethod(RecordsDefinition, "revisionTimes", "read"),
 };
 
 /** The other fields of KeyListRequest in `proto/quorate.proto`. */

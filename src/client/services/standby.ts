@@ -109,17 +109,17 @@ export class StandbyCalls {
     await this.confirm({ history: "", revision: 0n, left: [...endpoints] }, options);
   }
 
-  /** A site tells its state. This cluster is demoted if that site has replaced it. */
+  /** @internal A site tells its state. This cluster is demoted if that site has replaced it. */
   fence(request: StandbyFenceRequest, options: CallOptions = {}): Promise<StandbyFenceResponse> {
     return this.connection.unary(methods.fence, request, options);
   }
 
-  /** A standby says what it has on its disks. */
+  /** @internal A standby says what it has on its disks. */
   confirm(request: StandbyConfirmRequest, options: CallOptions = {}): Promise<StandbyConfirmResponse> {
     return this.connection.unary(methods.confirm, request, options);
   }
 
-  /** Entries of the log, as they are applied. Errors: OutOfRange if the member no longer has the next one: `take`. */
+  /** @internal Entries of the log, as they are applied. Errors: OutOfRange if the member no longer has the next one: `take`. */
   follow(
     request: StandbyFollowRequest,
     options: EndpointCallOptions = {},
@@ -127,7 +127,7 @@ export class StandbyCalls {
     return this.connection.serverStream(methods.follow, request, options);
   }
 
-  /** Streams the data that a standby's store lacks. */
+  /** @internal Streams the data that a standby's store lacks. */
   take(request: StandbyTakeRequest, options: EndpointCallOptions = {}): AsyncIterable<StandbyTakeResponse> {
     return this.connection.serverStream(methods.take, request, options);
   }

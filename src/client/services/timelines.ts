@@ -1,11 +1,12 @@
 /** Asks a cluster whether it still has the history that a client has seen. An etcd answers Unimplemented. */
-import { type TimelineCheckResponse, TimelinesDefinition } from "../../gen/timeline.js";
+import { TimelinesDefinition } from "../../gen/timeline.js";
 import type { IntegerLike } from "../bytes.js";
 import type { Connection } from "../connection/connection.js";
-import { clientMethod } from "../connection/method.js";
 import type { CallOptions } from "../options.js";
+import type { TimelineCheckResponse } from "../responses.js";
+import { serviceMethod } from "./service-method.js";
 
-const checkMethod = clientMethod(TimelinesDefinition, "timelineCheck", "read");
+const checkMethod = serviceMethod(TimelinesDefinition, "timelineCheck", "read");
 
 export interface TimelinePosition {
   /** The timeline's id, from an earlier answer. */

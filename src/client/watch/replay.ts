@@ -9,7 +9,7 @@ import type { DuplexHandlers, DuplexStream } from "../connection/connection.js";
 import { clientMethod } from "../connection/method.js";
 import { GrpcCode, type QuorateClientError, unsentError, watchCanceled } from "../errors.js";
 
-export const watchMethod = clientMethod(WatchDefinition, "watch", "read");
+const watchMethod = clientMethod(WatchDefinition, "watch", "read");
 
 /** The part of a `Connection` that a replay needs. The dashboard has it on a WebSocket. */
 export interface ReplayConnection {

@@ -13,6 +13,10 @@
  */
 import type { WatchResponse } from "../../gen/etcdserver.js";
 import type { Watcher } from "./watcher.js";
+import { WatchDefinition } from "../../gen/etcdserver.js";
+import { serviceMethod } from "../services/service-method.js";
+
+export const watchMethod = serviceMethod(WatchDefinition, "watch", "read");
 
 interface WatchCreationDeps {
   /** Returns false if there is no stream, or if it takes no requests yet. */

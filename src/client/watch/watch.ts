@@ -21,13 +21,14 @@ import {
 import { clientLimits } from "../limits.js";
 import { timelineSource } from "../live/known-timeline.js";
 import type { ConnectionListener } from "../options.js";
+import type { Received } from "../responses.js";
 import type { Kv } from "../services/kv.js";
 import type { Timelines } from "../services/timelines.js";
 import { checkOptions } from "../unknown-options.js";
-import { replay, watchMethod } from "./replay.js";
+import { replay } from "./replay.js";
 import { type HistorySource, type LostHistory, SeenHistory } from "./seen-history.js";
-import { WatchCreation } from "./watch-creation.js";
-import { Watcher, type WatcherOwner } from "./watcher.js";
+import { WatchCreation, watchMethod } from "./watch-creation.js";
+import { Watcher } from "./watcher.js";
 
 export interface WatchOptions extends RangeOptions, ConnectionListener {
   /**
@@ -58,7 +59,7 @@ const filters = { put: WatchCreateRequest_FilterType.NOPUT, delete: WatchCreateR
 const wholeStreamId = -1n;
 
 /** Watches keys. Available as `client.watches`; `client.watch()` is a short form. */
-export class Watches implements WatcherOwner {
+export class Watches {
   /** All watches that have not ended, in order of creation. Each is also in `creation`, `live` or `parked`. */
   private readonly all = new Set<Watcher>();
   private readonly creation = new WatchCreation({
@@ -83,8 +84,9 @@ export class Watches implements WatcherOwner {
   private connected = new AbortController();
   /** No watch is requested until `seen` is checked on a new stream. */
   private isCheckingHistory = false;
-  private readonly stream: ReconnectingStream<WatchRequest, WatchResponse>;
+  private readonly stream: ReconnectingStream<WatchRequest, Received<WatchResponse>>;
 
+  /** @internal */
   readonly callMs: number;
 
   constructor(
@@ -119,12 +121,13 @@ export class Watches implements WatcherOwner {
   /**
    * Works like `watch`, but does not continue at another server, which can have another timeline. Its loop throws the reason when the connection
    * breaks, and ends without an error when the client moves to another endpoint.
+   * @internal
    */
   watchOneServer(key: BytesLike, options: WatchOptions): Watcher {
     return this.begin(key, options, true);
   }
 
-  /** The raw responses of a watch of the history, for `quorate history`. Programs use `watch`. */
+  /** @internal The raw responses of a watch of the history, for `quorate history`. Programs use `watch`. */
   replay(key: Uint8Array, rangeEnd: Uint8Array, startRevision: bigint): AsyncIterable<WatchResponse> {
     return replay(this.connection, { key, rangeEnd }, startRevision);
   }
@@ -165,22 +168,25 @@ export class Watches implements WatcherOwner {
     if (sent) this.progressRequests++;
   }
 
-  /** Requests a progress notification for one watch. The others do not notice it, unless somebody else has requested progress too. */
+  /** @internal Requests a progress notification for one watch. The others do not notice it, unless somebody else has requested progress too. */
   requestProgressOf(watcher: Watcher): void {
     this.wantProgress.add(watcher);
     this.stream.send({ requestUnion: { $case: "progressRequest", value: {} } });
   }
 
+  /** @internal */
   park(watcher: Watcher): void {
     this.parked.add(watcher);
     this.cancelAtServer(watcher);
   }
 
+  /** @internal */
   unpark(watcher: Watcher): void {
     this.parked.delete(watcher);
     this.creation.request(watcher);
   }
 
+  /** @internal */
   ended(watcher: Watcher): void {
     this.all.delete(watcher);
     this.parked.delete(watcher);
@@ -274,7 +280,7 @@ export class Watches implements WatcherOwner {
     for (const watcher of [...this.all]) watcher.fail(error);
   }
 
-  private receive(response: WatchResponse): void {
+  private receive(response: Received<WatchResponse>): void {
     const revision = response.header?.revision ?? 0n;
     if (revision > this.storeRevision) this.storeRevision = revision;
     if (response.created) {

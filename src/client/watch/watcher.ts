@@ -1,12 +1,13 @@
 import { onAbort } from "../../base/async/on-abort.js";
 import { setTimeout } from "../../base/timers.js";
 import type { ResponseHeader, WatchCreateRequest, WatchResponse } from "../../gen/etcdserver.js";
-import { type Event, Event_EventType, type KeyValue } from "../../gen/kv.js";
+import { type Event, Event_EventType } from "../../gen/kv.js";
 import { deadlineAfter } from "../connection/call.js";
 import { canceledBy, GrpcCode, QuorateClientError, unsentError, type WatchCanceledError } from "../errors.js";
 import { withJson } from "../json.js";
 import { clientLimits } from "../limits.js";
 import type { CallOptions, ConnectionListener } from "../options.js";
+import type { KeyValue, Received } from "../responses.js";
 import { checkOptions } from "../unknown-options.js";
 import { BatchQueue } from "./batch-queue.js";
 
@@ -68,7 +69,7 @@ interface WatcherOptions extends ConnectionListener {
 export class Watcher implements AsyncIterable<WatchBatch>, AsyncDisposable {
   private next: bigint;
   private first: bigint | undefined;
-  private fragments: Event[] = [];
+  private fragments: Received<Event>[] = [];
   private readonly backlog = new BatchQueue(sizeOf);
   private isParked = false;
   private end: { readonly error: QuorateClientError | undefined } | undefined;
@@ -78,6 +79,7 @@ export class Watcher implements AsyncIterable<WatchBatch>, AsyncDisposable {
   private stopListening: () => void = () => {};
 
   constructor(
+    /** @internal */
     readonly options: WatcherOptions,
     private readonly owner: WatcherOwner,
   ) {
@@ -90,7 +92,7 @@ export class Watcher implements AsyncIterable<WatchBatch>, AsyncDisposable {
     return this.next;
   }
 
-  /** True after a server has accepted the watch once. */
+  /** @internal True after a server has accepted the watch once. */
   get hasStarted(): boolean {
     return this.first !== undefined;
   }
@@ -163,6 +165,7 @@ export class Watcher implements AsyncIterable<WatchBatch>, AsyncDisposable {
   /**
    * The server accepted the watch, for the first time or on a new stream. `revision` is the store's revision
    * at that time.
+   * @internal
    */
   created(revision: bigint): void {
     // A watch without a start revision begins after the revision in the response header (etcd's watch API).
@@ -174,26 +177,26 @@ export class Watcher implements AsyncIterable<WatchBatch>, AsyncDisposable {
     this.wake();
   }
 
-  /** A server answers. */
+  /** @internal A server answers. */
   reconnected(): void {
     if (this.problem !== undefined) this.report(undefined);
   }
 
-  /** The stream broke, or could not be opened. It is tried again. */
+  /** @internal The stream broke, or could not be opened. It is tried again. */
   interrupted(error: QuorateClientError): void {
     if (error.message === this.problem?.message) this.problem = error;
     else this.report(error);
     this.wake();
   }
 
-  /** Handles a response with events, or a progress notification of this watch. */
-  receive(response: WatchResponse): void {
+  /** @internal Handles a response with events, or a progress notification of this watch. */
+  receive(response: Received<WatchResponse>): void {
     for (const event of response.events) this.fragments.push(event);
     if (response.fragment) return;
     const events = this.fragments.filter((event) => (event.kv?.modRevision ?? 0n) >= this.next);
     const isProgress = this.fragments.length === 0;
     this.fragments = [];
-    const header = response.header!;
+    const header = response.header;
     if (isProgress) {
       if (header.revision >= this.next) this.next = header.revision + 1n;
       if (this.options.wantsProgress) this.add({ header, events: [] });
@@ -207,12 +210,13 @@ export class Watcher implements AsyncIterable<WatchBatch>, AsyncDisposable {
   /**
    * Handles a requested progress notification for the whole stream. It is delivered, but `nextRevision` does
    * not advance: in etcd before 3.4.25 and 3.5.8 such a notification may overtake events.
+   * @internal
    */
   progressed(header: ResponseHeader): void {
     if (header.revision + 1n >= this.next) this.add({ header, events: [] });
   }
 
-  /** Ends the watch with an error, which the loop throws after the batches in the backlog. */
+  /** @internal Ends the watch with an error, which the loop throws after the batches in the backlog. */
   fail(error: QuorateClientError | WatchCanceledError): void {
     this.finish(error);
   }
@@ -269,7 +273,7 @@ export class Watcher implements AsyncIterable<WatchBatch>, AsyncDisposable {
   }
 }
 
-function toWatchEvent(event: Event): WatchEvent {
+function toWatchEvent(event: Received<Event>): WatchEvent {
   const type = event.type === Event_EventType.DELETE ? "delete" : "put";
   return { type, kv: event.kv!, prevKv: event.prevKv };
 }

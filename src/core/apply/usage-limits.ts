@@ -21,6 +21,7 @@ import {
   prefixRange,
 } from "../../base/collections/key-interval.js";
 import { StoreError } from "../../base/etcd/errors.js";
+import type { LimitReason } from "../../base/etcd/limit-status.js";
 import { limits } from "../../base/limits.js";
 import type { StateRecords } from "../../base/state-records.js";
 import { bytesAsText } from "../../base/text/printed-text.js";
@@ -148,7 +149,7 @@ export class UsageLimits {
       const used = this.useOf(ranges);
       for (const unit of ["keys", "bytes"] as const) {
         if (limit[unit] !== undefined && added[unit] > 0 && used[unit] + added[unit] > limit[unit])
-          throw limitReached(limit.subject!, `${limit[unit]} ${unit}`);
+          throw limitReached("USAGE_LIMIT", limit.subject!, `${limit[unit]} ${unit}`);
       }
     }
   }
@@ -233,12 +234,10 @@ export function subjectLabels({ $case, value }: Subject): readonly [kind: string
 }
 
 /** The failure of a request above a limit: "10 keys", "5 requests a second". */
-export function limitReached(subject: Subject, limit: string): StoreError {
+export function limitReached(reason: LimitReason, subject: Subject, limit: string): StoreError {
   const [kind, name] = subjectLabels(subject);
-  return refusal(
-    "ResourceExhausted",
-    `the limit of ${limit} for the ${kind} ${JSON.stringify(name)} is reached`,
-  );
+  const text = `quorate: the limit of ${limit} for the ${kind} ${JSON.stringify(name)} is reached`;
+  return new StoreError({ code: "Other", status: "ResourceExhausted", text, limit: reason });
 }
 
 function refusal(status: "InvalidArgument" | "ResourceExhausted", reason: string): StoreError {

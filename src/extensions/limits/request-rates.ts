@@ -69,7 +69,8 @@ export class RequestRates {
     bucket.counter.add();
     bucket.requests = Math.min(perSecond, bucket.requests + ((nowMs - bucket.filledMs) / 1_000) * perSecond);
     bucket.filledMs = nowMs;
-    if (bucket.requests < 1) throw limitReached(limit.subject!, `${perSecond} requests a second`);
+    if (bucket.requests < 1)
+      throw limitReached("RATE_LIMIT", limit.subject!, `${perSecond} requests a second`);
     bucket.requests--;
   }
 }

@@ -1,7 +1,10 @@
 /** What clients see of a failure. */
 
 import { failures, type PlainErrorCode, StoreError } from "../../base/etcd/errors.js";
+import { type LimitReason, limitDomain } from "../../base/etcd/limit-status.js";
+import { errorInfoType } from "../../base/etcd/waiting-status.js";
 import { ProtoError } from "../../base/protobuf/protowire.js";
+import { ErrorInfo, Status } from "../../gen/rpc_status.js";
 import { RefusedStatus, RpcStatus, StatusCode } from "../../http2/rpc.js";
 
 /** The status of each of etcd's failures is made once: an overloaded member sends thousands, and each new one would record its stack. */
@@ -43,6 +46,13 @@ export function toRpcStatus(error: unknown, onUnexpected: (error: unknown) => vo
 
 function statusOf({ detail, shown: [status, text] }: StoreError): RpcStatus {
   if ("hadNoEffect" in detail) return new RefusedStatus(StatusCode[status], text);
-  if (detail.code === "Other") return new RpcStatus(StatusCode[status], text);
+  if (detail.code === "Other")
+    return new RpcStatus(StatusCode[status], text, detail.limit && limitDetails(detail.limit, text));
   return statuses.getOrInsertComputed(detail.code, () => new RpcStatus(StatusCode[status], text));
+}
+
+function limitDetails(reason: LimitReason, message: string): Uint8Array {
+  const value = ErrorInfo.encode({ reason, domain: limitDomain, metadata: {} }).finish();
+  const details = [{ typeUrl: errorInfoType, value }];
+  return Status.encode({ code: StatusCode.ResourceExhausted, message, details }).finish();
 }

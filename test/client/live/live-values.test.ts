@@ -6,7 +6,7 @@ test("the keys are not sorted again if only a value has changed", () => {
   const values = new LiveValues(({ value }) => value);
   const change = (key: string, value: string | undefined): void => {
     const pair = value === undefined ? undefined : { value, revision: 1n, lease: undefined };
-    values.apply([{ key, pair, revision: 1n }]);
+    values.apply([{ key, pair, revision: 1n }], [pair]);
   };
   for (const key of ["b", "a"]) change(key, "old");
   const before = values.entries();

@@ -74,7 +74,7 @@ async function randomCall(side: Side, random: Random): Promise<unknown> {
   const txn = (depth: number) => {
     const branch = (): RequestOp[] => {
       const [start, span] = range();
-      const write = pick(
+      const write = pick<RequestOp>(
         put(side.key(name()), name(), { prevKv: true }),
         del(start, { ...span, prevKv: true }),
       );

@@ -1,5 +1,6 @@
 /** `alarm`: lists and disarms alarms, which members raise when their store is full or corrupt. */
-import type { AlarmResponse, CallOptions, Maintenance } from "../../../client/index.js";
+import type { CallOptions, Maintenance } from "../../../client/index.js";
+import type { AlarmResponse } from "../../../gen/etcdserver.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../../command.js";
 import { badArguments } from "../../failure.js";
 

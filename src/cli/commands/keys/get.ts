@@ -3,7 +3,7 @@
 import { type FlagSpec, intFlag, switchFlag, textFlag } from "../../../base/flags/flag-spec.js";
 import type { FlagValues } from "../../../base/flags/flag-values.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
-import type { GetOptions, RangeResponse } from "../../../client/index.js";
+import type { GetOptions, RangeChunk, RangeResponse } from "../../../client/index.js";
 import { type CommandContext, type CommandSpec, isSerializable } from "../../command.js";
 import { badArguments, CliFailure, ExitCode } from "../../failure.js";
 
@@ -136,12 +136,13 @@ async function read(context: CommandContext, { key, options }: GetArguments): Pr
   const callOptions = session.startClock()();
   const { kv } = session.client();
   if (!context.flags.bool("stream")) return kv.get(key, { ...options, ...callOptions });
-  const whole: RangeResponse = { header: undefined, kvs: [], more: false, count: 0n };
+  const whole: RangeChunk = { header: undefined, kvs: [], more: false, count: 0n };
   for await (const chunk of kv.rangeStream(key, { ...options, ...callOptions })) {
     whole.header ??= chunk.header;
     for (const kv of chunk.kvs) whole.kvs.push(kv);
     whole.more ||= chunk.more;
     if (chunk.count > 0n) whole.count = chunk.count;
   }
-  return whole;
+  // One of the chunks has the header.
+  return { ...whole, header: whole.header! };
 }

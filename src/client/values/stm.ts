@@ -1,0 +1,55 @@
+/** Software transactional memory: runs a function until its writes are committed without a conflict. */
+import { backoffMs } from "../../base/backoff.js";
+import { pause } from "../../base/timers.js";
+import { awaitWithin, deadlineAfter } from "../connection/call.js";
+import { canceledBy, GrpcCode, unsentError } from "../errors.js";
+import { clientLimits } from "../limits.js";
+import type { CallOptions } from "../options.js";
+import { checkOptions } from "../unknown-options.js";
+import { Attempt, type Stm } from "./attempt.js";
+import { Commit, type StmDeps } from "./commit.js";
+
+/** Leaves out the options of other calls, such as `prefix`, which a program may keep in the same object. */
+export function callOptionsOf(options: CallOptions): CallOptions {
+  checkOptions(options);
+  const { timeoutMs, signal, headers } = options;
+  return { timeoutMs, signal, headers };
+}
+
+export async function runStm<Result>(
+  body: (tx: Stm) => Result | Promise<Result>,
+  options: CallOptions,
+  deps: StmDeps,
+): Promise<Result> {
+  const call = callOptionsOf(options);
+  const { signal, timeoutMs = Math.max(deps.callMs, clientLimits.clientUpdateMs) } = call;
+  const deadlineMs = deadlineAfter(timeoutMs);
+  const read = (key: Uint8Array, revision: bigint | undefined) =>
+    deps.kv.get(key, { ...call, revision, timeoutMs: deadlineMs - performance.now() });
+  for (let conflicts = 0; ; conflicts++) {
+    if (signal?.aborted === true) throw canceledBy(signal);
+    const startedMs = performance.now();
+    const attempt = new Attempt(read);
+    const prepare = async () => ({ result: await body(attempt), plan: await attempt.plan() });
+    const prepared = await awaitWithin(prepare(), deadlineMs, signal).catch((error: unknown) => {
+      if (!attempt.isCompacted) throw error;
+    });
+    if (prepared !== undefined && !attempt.isCompacted) {
+      const { result, plan } = prepared;
+      if (plan === undefined || (await new Commit(plan, call, deadlineMs, deps).run()) === "applied")
+        return result;
+    }
+    const pauseMs = conflictPauseMs(performance.now() - startedMs, conflicts);
+    if (performance.now() + pauseMs >= deadlineMs) {
+      const text = `other clients changed the keys during each of ${conflicts + 1} attempts, and nothing was written`;
+      throw unsentError(GrpcCode.DeadlineExceeded, text);
+    }
+    await pause(pauseMs, signal);
+  }
+}
+
+/** Attempts conflict if they overlap, so the duration of one is the unit of the pause, on any network. */
+function conflictPauseMs(attemptMs: number, conflicts: number): number {
+  const backoff = { firstMs: attemptMs, msMax: clientLimits.clientConflictPauseMsMax };
+  return backoffMs(backoff, conflicts) * Math.random();
+}
