@@ -104,6 +104,9 @@ export class TypeBreaks {
         checker.getBaseConstraintOfType(type) ?? checker.getUnknownType(),
       ]);
     if (!isObject(old)) return;
+    // One finding stands for the seventy methods that a Buffer adds.
+    if (old.getSymbol()?.name === "Uint8Array" && now.getSymbol()?.name === "Buffer")
+      return void (this.isInput && this.found.push(`${path} became a Buffer`));
     // The members of an instance such as Promise<T> lead to ever new instances, also if the class was not generic before.
     if (
       old.isTypeReference() &&

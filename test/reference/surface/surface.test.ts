@@ -51,6 +51,7 @@ test.each([
   ["field authpb.Permission.range_end = 3: bytes", "range_end", "bytes"],
   ["error NotFound: etcdserver: key not found", "etcdserver: key not found", "etcdserver: user not found"],
   ["./client.Locks.lock(name) can no longer be string", "client.locks.lock()", "string"],
+  ["./client.Namespace(client).get()<>.header was removed", "header", "Namespace"],
   ["./client.Options.timeoutMs became required", "timeoutMs", "Options"],
 ])("%j is announced by %j as code, and not by %j", (change, name, other) => {
   expect(unannounced([change], `Replace \`${name}\`.`)).toEqual([]);

@@ -5,7 +5,7 @@ const wordsOf = (text: string): readonly string[] => text.match(/\w[\w-]*/g) ?? 
 /** What users call it: the text of an error, or else the last word before the type, the number or the kind of change. */
 function nameOf(change: string): readonly string[] {
   if (change.startsWith("error ")) return wordsOf(change.slice(change.indexOf(":")));
-  const [subject] = change.split(/: |\(| (?:=|at|for|was|is|became|can|needs) /);
+  const [subject] = change.replace(/\([^()]*\)/g, "").split(/: | (?:=|at|for|was|is|became|can|needs) /);
   return wordsOf(subject!).slice(-1);
 }
 
