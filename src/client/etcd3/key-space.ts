@@ -26,7 +26,7 @@ export class KeySpace {
     return this.rules.rangeEnd(end);
   }
 
-  /** A pair of the store as the caller sees it. */
+  /** @internal A pair of the store as the caller sees it. */
   seen(kv: OwnKeyValue): KeyValue {
     return pairOf(kv, this.prefix.length);
   }

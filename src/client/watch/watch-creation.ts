@@ -12,9 +12,9 @@
  * Ids that the client chooses would be simpler, but etcd's grpc-proxy ignores them, and some other servers refuse them.
  */
 import type { WatchResponse } from "../../gen/etcdserver.js";
-import type { Watcher } from "./watcher.js";
 import { WatchDefinition } from "../../gen/etcdserver.js";
 import { serviceMethod } from "../services/service-method.js";
+import type { Watcher } from "./watcher.js";
 
 export const watchMethod = serviceMethod(WatchDefinition, "watch", "read");
 
