@@ -1,7 +1,6 @@
-import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
-import { startCluster, startServer, type TestServer } from "../../src/embedded/testing.js";
-import { useDashboard } from "./browser.js";
+import { startCluster } from "../../src/embedded/testing.js";
+import { logIn, startWithUsers, useDashboard } from "./browser.js";
 
 const dashboard = useDashboard({ dashboard: "read-only" });
 
@@ -42,7 +41,8 @@ test("other sites can neither frame the page nor run scripts in it", async () =>
   const policy = headers.get("content-security-policy");
   expect(policy).toMatch(/^default-src 'none'; script-src 'self'; style-src 'self';/);
   expect(policy).toContain("frame-ancestors 'none'");
-  expect(policy).toContain(`connect-src 'self' ${dashboard.server.endpoint};`);
+  const { endpoint } = dashboard.server;
+  expect(policy).toContain(`connect-src 'self' ${endpoint} ${endpoint.replace("http", "ws")};`);
 });
 
 test("the page loads fast on a slow line: its files are compressed", async () => {
@@ -90,31 +90,6 @@ test("a member that is down is named, with what to do", async () => {
   await page.getByRole("cell", { name: "no answer" }).nth(1).waitFor();
 });
 
-/** root may do everything, and ann reads what is public. */
-async function startWithUsers(): Promise<TestServer> {
-  const server = await startServer({ enableDashboard: true, bcryptCost: 4 });
-  const client = server.client();
-  await client.kv.put("public/a", "1");
-  await client.auth.roleAdd("root");
-  await client.auth.roleAdd("reader");
-  await client.auth.roleGrantPermission("reader", "read", "public/", { prefix: true });
-  for (const [name, role] of [
-    ["root", "root"],
-    ["ann", "reader"],
-  ] as const) {
-    await client.auth.userAdd(name, { password: `${name}'s` });
-    await client.auth.userGrantRole(name, role);
-  }
-  await client.auth.enable();
-  return server;
-}
-
-async function logIn(page: Page, user: string, password: string): Promise<void> {
-  await page.getByRole("textbox", { name: "User" }).fill(user);
-  await page.getByLabel("Password").fill(password);
-  await page.getByRole("button", { name: "Log in" }).click();
-}
-
 test("with users, the page begins with the login; a reload stays logged in, and no password is stored", async () => {
   await using server = await startWithUsers();
   const page = await dashboard.visit(`${server.endpoint}/dashboard/#keys`);
@@ -154,20 +129,57 @@ test("a WebSocket of the page has its token, so services appear for a user too",
   await page.getByRole("row", { name: /shop.*no instances/ }).waitFor();
 });
 
-test("what one user has typed is not shown to the next one, and comes back", async () => {
+test("a token that expires is renewed with the password, and after a reload the page asks for that", async () => {
+  await using server = await startWithUsers({ authTokenTtl: 1 });
+  const page = await dashboard.visit(`${server.endpoint}/dashboard/#leases`);
+  await logIn(page, "root");
+  await page.getByText("There are no leases").waitFor();
+  // The page asks less often than its token lasts.
+  await page.waitForResponse((response) => response.status() === 401);
+  await server.client({ auth: { user: "root", password: "root's" } }).leases.grant(600);
+  await page.getByRole("heading", { name: "1 lease" }).waitFor();
+  expect(await page.getByRole("alert").count()).toBe(0);
+  await page.reload();
+  await page.getByText("Your session has ended").waitFor();
+  await page.keyboard.type("root's\n");
+  await page.getByRole("heading", { name: "1 lease" }).waitFor();
+});
+
+test("a user with one prefix gets no button that cannot work, and reads why", async () => {
   await using server = await startWithUsers();
-  const page = await dashboard.visit(`${server.endpoint}/dashboard/#keys/public/a`);
-  await logIn(page, "ann", "ann's");
-  await page.getByRole("textbox", { name: "Value", exact: true }).fill("secret");
-  await page.getByText("Not saved").waitFor();
-  await page.getByRole("button", { name: "Log out ann" }).click();
-  await logIn(page, "root", "root's");
-  const value = page.getByRole("textbox", { name: "Value", exact: true });
-  expect(await value.inputValue()).toBe("1");
-  expect(await page.getByText("Not saved").count()).toBe(0);
-  await page.getByRole("button", { name: "Log out root" }).click();
-  await logIn(page, "ann", "ann's");
-  expect(await value.inputValue()).toBe("secret");
+  const root = server.client({ auth: { user: "root", password: "root's" } });
+  const { ID } = await root.leases.grant(600);
+  await root.kv.put(`public/lock/${ID.toString(16)}`, "", { lease: ID });
+  const page = await dashboard.visit(`${server.endpoint}/dashboard/`);
+  await logIn(page, "ann");
+  await page.getByText("All members answer").waitFor();
+  const check = async (id: string, reason: string): Promise<void> => {
+    await page.goto(`${server.endpoint}/dashboard/#${id}`);
+    await page
+      .getByRole("status")
+      .filter({ hasText: reason })
+      .getByText("You are logged in as ann.")
+      .waitFor();
+    await page.getByText("Loading…").waitFor({ state: "detached" });
+    expect(await page.innerText("main")).not.toMatch(/rpc error|etcdserver|denied/i);
+    expect(
+      await page.getByRole("button", { name: /…$|^Add$|^Defragment$|backup/ }).allTextContents(),
+    ).toEqual([]);
+  };
+  await check("members", "role root may add, change or remove members");
+  await check("slow", "role root may see the slow requests");
+  await check("operations", "role root may back up");
+  await check("leases", "may write all keys of a lease may revoke it");
+  await check("locks", "may write the keys of a lock may release it");
+  await check("services", "Services below /skydns/ and /services/ are missing");
+  await check("reboots", "may read com.coreos.airlock/");
+  await check("space", "You may read public/.");
+  await page.getByRole("link", { name: "public/" }).click();
+  await page.getByRole("cell", { name: "public/a" }).waitFor();
+
+  await root.kv.put("secret", "", { lease: (await root.leases.grant(600)).ID });
+  await check("leases", "may read the keys of all leases may list the leases");
+  await check("locks", "Locks are found by their leases");
 });
 
 test("a session that has ended asks for the password alone, and without users there is no login", async () => {

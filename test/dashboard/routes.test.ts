@@ -1,5 +1,4 @@
 /** The dashboard knows the JSON API from the rows of the server's methods, and from their messages. */
-import { join } from "node:path";
 import { type DescEnum, type DescField, type DescMessage, ScalarType } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
 import { decodeAnswer, encodeRequest } from "../../dashboard/src/api/messages.js";
@@ -14,7 +13,6 @@ import { Event_EventType, KeyValue } from "../../src/gen/kv.js";
 import type { Member } from "../../src/member/contract.js";
 import { messagesOf } from "../../src/net/api/json/messages.js";
 import { everyMethod } from "../net/api/every-method.js";
-import { repositoryRoot } from "../support/processes/server-binary.js";
 
 const routes = everyMethod({} as Member)
   .filter(({ json }) => json.length > 0)
@@ -78,7 +76,7 @@ ${lines(enums, ({ typeName, values }) => `  "${typeName}": { ${values.map(({ nam
 }
 
 test("the routes of the dashboard are those of the server; `npx vitest run -u` writes them", async () => {
-  await expect(routesFile()).toMatchFileSnapshot(join(repositoryRoot, "dashboard/src/api/routes.ts"));
+  await expect(routesFile()).toMatchFileSnapshot("../../dashboard/src/api/routes.ts");
 });
 
 test("an answer gets the defaults that JSON leaves out, at any depth", () => {

@@ -100,6 +100,9 @@ export function Form({ action, ...rest }: FormProps) {
 /** Shows the progress of an action with a button that stops it, or its result, or its error. */
 export function ActionStatus({ action }: { readonly action: Action }) {
   const { isRunning, canStop, progress = "Working…", result, error } = action;
+  const problem = useRef<HTMLDivElement>(null);
+  // Enter in the first field of a long form can fail out of sight.
+  useEffect(() => void problem.current?.scrollIntoView({ block: "nearest" }), [error]);
   return (
     <>
       <output class="action-status">{isRunning ? progress : result}</output>
@@ -108,7 +111,13 @@ export function ActionStatus({ action }: { readonly action: Action }) {
           Stop
         </button>
       )}
-      {error && <Notice kind="bad">{error.message}</Notice>}
+      {error && (
+        <Notice kind="bad">
+          <div ref={problem} class="action-error">
+            {error.message}
+          </div>
+        </Notice>
+      )}
     </>
   );
 }

@@ -4,6 +4,7 @@ import { connection } from "../api/connection.js";
 import { useObserved } from "../api/observed.js";
 import { neverMs, usePolled } from "../api/polled.js";
 import { useSession } from "../api/session.js";
+import { settings } from "../api/settings.js";
 import { Notice } from "../parts/states.js";
 
 /** Names the serving member while it does not answer, and the member through which the page continues. */
@@ -17,18 +18,23 @@ export function SilentMember() {
   ]);
   if (silentId === undefined) return null;
   const silent = members.find(({ ID }) => String(ID) === silentId)?.name || location.host;
-  const other = members.find(({ clientURLs }) => clientURLs.includes(endpoint))?.name || addressOf(endpoint);
+  const nameAt = (url: string): string =>
+    members.find(({ clientURLs }) => clientURLs.includes(url))?.name || addressOf(url);
+  // The others reject this page once its member is removed, and if its address is no client URL. Their own pages work.
+  const linked = isCutOff ? settings().otherUrls : [endpoint];
   return (
     <Notice kind="bad">
       <strong>{silent}, which served this page, does not answer.</strong>{" "}
-      {isCutOff ? (
-        "This browser reaches no other member, and keeps trying."
-      ) : (
-        <>
-          The page continues through {other}. Instead of reloading it,{" "}
-          <a href={`${endpoint}/dashboard/`}>open the dashboard of {other}</a>.
-        </>
-      )}
+      {isCutOff
+        ? "The page reaches no other member, and keeps trying."
+        : `The page continues through ${nameAt(endpoint)}.`}
+      {linked.length > 0 && " Instead of reloading it, open the dashboard of "}
+      {linked.map((url, at) => [
+        <a key={url} href={`${url}/dashboard/`}>
+          {nameAt(url)}
+        </a>,
+        at === linked.length - 1 ? "." : " or ",
+      ])}
     </Notice>
   );
 }

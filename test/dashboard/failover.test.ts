@@ -1,0 +1,127 @@
+/** The dashboard of real processes. If these fail, the page stays green while its member is dead, or cannot repair the cluster. */
+import type { Page } from "playwright-core";
+import { expect, test } from "vitest";
+import { startServer, type TestServer } from "../../src/embedded/testing.js";
+import { freePorts } from "../support/network/ports.js";
+import { ProcessCluster } from "../support/processes/process-cluster.js";
+import { requireOurBinary } from "../support/processes/server-binary.js";
+import { logIn, useDashboard } from "./browser.js";
+
+const dashboard = useDashboard();
+const extraArgs = ["--enable-dashboard", "--bcrypt-cost=4"];
+
+async function enableUsers(cluster: ProcessCluster): Promise<void> {
+  await using client = cluster.connect();
+  for (const name of ["root", "alice"]) await client.auth.userAdd(name, { password: `${name}'s` });
+  await client.auth.userGrantRole("root", "root");
+  await client.auth.enable();
+  cluster.logInAs({ user: "root", password: "root's" });
+}
+
+/** Starts the member whose settings the page shows. */
+async function startAsShown(page: Page, name: string): Promise<TestServer> {
+  const text = (await page.getByText(`ETCD_NAME="${name}"`).textContent())!;
+  const settings = Object.fromEntries(
+    [...text.matchAll(/^ETCD_(\w+)="(.*)"$/gm)].map((found) => found.slice(1)),
+  );
+  return startServer({
+    name,
+    enableDashboard: true,
+    listenPeerUrls: settings.INITIAL_ADVERTISE_PEER_URLS,
+    initialAdvertisePeerUrls: settings.INITIAL_ADVERTISE_PEER_URLS,
+    initialCluster: settings.INITIAL_CLUSTER,
+    initialClusterState: settings.INITIAL_CLUSTER_STATE,
+  });
+}
+
+test("the page names its frozen or killed member, continues through another, and replaces it", async () => {
+  await using cluster = await ProcessCluster.start(requireOurBinary(), { count: 3, extraArgs });
+  await cluster.makeLeader(0);
+  await enableUsers(cluster);
+  await using client = cluster.connectTo(1);
+  const page = await dashboard.visit(`${cluster.urls[0]}/dashboard/`);
+  await logIn(page, "root");
+  await page.getByText("Nothing is wrong").waitFor();
+  const notice = page.getByRole("alert").filter({ hasText: "m1, which served this page, does not answer" });
+  const open = (title: string) => page.getByRole("navigation").getByRole("link", { name: title }).click();
+
+  cluster.signal(0, "SIGSTOP");
+  await notice.getByText(/continues through m[23]/).waitFor();
+  expect(await page.innerText("main")).not.toContain("Nothing is wrong");
+  expect(cluster.urls.slice(1).map((url) => `${url}/dashboard/`)).toContain(
+    await notice.getByRole("link").getAttribute("href"),
+  );
+  await page.getByRole("row", { name: /^m1 .*no answer/ }).waitFor();
+  await page.getByRole("cell", { name: "leader" }).waitFor();
+  // A WebSocket and a stream reach the other member too.
+  await open("Services");
+  await page.getByText("No services").waitFor();
+  await client.kv.put("/services/shop/10.0.0.7:80", "10.0.0.7:80");
+  await page.getByRole("row", { name: /shop.*1 instance/ }).waitFor();
+  await open("Operations");
+  await page.getByRole("button", { name: "Download a backup" }).click();
+  await page.getByText(/^Saved/).waitFor();
+
+  await open("Overview");
+  cluster.signal(0, "SIGCONT");
+  await notice.waitFor({ state: "detached" });
+  await page.getByText("Nothing is wrong").waitFor();
+
+  await open("Members");
+  const [learnerPort, successorPort] = await freePorts(2);
+  await page.getByLabel("Name").fill("m4");
+  await page.getByLabel("Promote it as soon as").uncheck();
+  await page.getByLabel("Peer URL").fill(`http://127.0.0.1:${learnerPort}`);
+  await page.getByLabel("Peer URL").press("Enter");
+  await using _learner = await startAsShown(page, "m4");
+  await page
+    .getByRole("row", { name: /^m4 .*learner 0 entries/ })
+    .getByRole("button", { name: "Promote…" })
+    .click();
+  await page.getByRole("dialog").waitFor();
+  await page.keyboard.press("Enter");
+  await page.getByRole("row", { name: /^m4 .*follower/ }).waitFor();
+
+  await cluster.kill(0);
+  await notice.waitFor();
+  const dead = page.getByRole("row", { name: /^m1 .*no answer/ });
+  await dead.getByRole("button", { name: "Replace…" }).click();
+  await page.getByRole("dialog").getByLabel("Peer URL").fill(`http://127.0.0.1:${successorPort}`);
+  await page.keyboard.press("Enter");
+  await using _successor = await startAsShown(page, "m1-2");
+  // The members reject the page of one that is removed.
+  await notice.getByText("reaches no other member").waitFor();
+  await notice.getByRole("link", { name: "m2" }).click();
+  await logIn(page, "root");
+  await page.getByText("Nothing is wrong").waitFor();
+  const voters = (await client.cluster.memberList()).members.filter(({ isLearner }) => !isLearner);
+  expect(voters.map(({ name }) => name).sort()).toEqual(["m1-2", "m2", "m3", "m4"]);
+});
+
+test("a client certificate logs in at all members, also while the serving one is frozen", async () => {
+  const args = [...extraArgs, "--json-cert-auth"];
+  await using cluster = await ProcessCluster.start(requireOurBinary(), {
+    count: 3,
+    tls: "mutual",
+    extraArgs: args,
+  });
+  await enableUsers(cluster);
+  const { cert: certPath, key: keyPath } = cluster.tls!.client;
+  const page = await dashboard.visit(`${cluster.urls[0]}/dashboard/`, {
+    ignoreHTTPSErrors: true,
+    clientCertificates: cluster.urls.map((origin) => ({ origin, certPath, keyPath })),
+  });
+  await page.getByText("Fault tolerance: 1").waitFor();
+  await page.getByRole("button", { name: "Switch from alice" }).click();
+  await logIn(page, "root");
+  await page.getByRole("button", { name: "Log out root" }).click();
+  await page.getByRole("button", { name: "Use the certificate of alice" }).click();
+  await page.getByText("Fault tolerance: 1").waitFor();
+
+  cluster.signal(0, "SIGSTOP");
+  await page.getByText(/continues through m[23]/).waitFor();
+  await page.getByText("Fault tolerance: 0").waitFor();
+  for (const at of [1, 2]) await cluster.kill(at);
+  await page.getByText("The page reaches no other member").waitFor();
+  await page.getByText("These data are old").waitFor();
+});
