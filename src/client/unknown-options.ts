@@ -92,6 +92,8 @@ const callOptions = {
   checkIntervalMs: true,
   checkTimeoutMs: true,
   onChange: true,
+  onError: true,
+  value: true,
 };
 export type CallOptionName = keyof typeof callOptions;
 

@@ -13,6 +13,7 @@ import {
 } from "../../src/client/index.js";
 import {
   Election,
+  type LeaderOptions,
   Mutex,
   openSession,
   type RegisterOptions,
@@ -44,6 +45,7 @@ type AnyOptions =
   | SessionOptions
   | ServicesOptions
   | RegisterOptions
+  | LeaderOptions
   // A range or a permission can be the options of its own key: `get(range.key, range)`.
   | Permission;
 

@@ -66,7 +66,7 @@ async function proclaim(
   const operation = put(entry.key, value, { lease: session.lease });
   const { succeeded, header } = await ifStillQueued(session, entry, operation, options);
   if (!succeeded) throw new RecipeError("not-leader", "election: not leader");
-  return header!;
+  return header;
 }
 
 /** An election among sessions. Elections with the same name, in any process, are the same election. */
@@ -123,7 +123,7 @@ export class Election {
     const { header, kvs } = await readPatiently(this.client, this.prefix, { ...frontOptions, ...options });
     const [kv] = kvs;
     if (kv === undefined) throw new RecipeError("no-leader", "election: no leader");
-    return { header: header!, kv };
+    return { header, kv };
   }
 
   /**

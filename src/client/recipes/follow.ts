@@ -132,7 +132,7 @@ class Keys {
       this.guard.currentTimeline(signal),
       readPatiently(this.client, this.key, { prefix, timeoutMs, signal }),
     ]);
-    const state = { header: header!, kvs };
+    const state = { header, kvs };
     this.take(state, timeline);
     return state;
   }

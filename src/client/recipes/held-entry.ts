@@ -165,14 +165,14 @@ export async function waitForFront(
       const [own, next] = kvs;
       // The key may be gone, and the guard has not noticed yet.
       if (own?.createRevision !== entry.revision) throw entryLost();
-      if (next === undefined) return header!;
+      if (next === undefined) return header;
       if (guard === undefined) {
         guard = new EntryGuard(session, entry);
         guard.listeners.add(() => over.abort());
-        guard.watch({ header: header!, kvs: [own] });
+        guard.watch({ header, kvs: [own] });
       }
       await untilGone(client, next.key, next.createRevision, {
-        from: { header: header!, kvs: [next] },
+        from: { header, kvs: [next] },
         signal: either,
       });
     }

@@ -1,5 +1,5 @@
 /**
- * Sessions, locks, elections and services, built on the client alone. They work together with Go's
+ * Sessions, locks, elections, work queues and services, built on the client alone. Locks, elections and services work together with Go's
  * clientv3/concurrency and clientv3/naming.
  */
 export { Election, type Leader, type Leadership } from "./election.js";
@@ -11,3 +11,7 @@ export type { FoundEntry, ServiceAddress, ServiceDetails } from "./service-entri
 export type { FormatOptions, ServiceFormatName } from "./service-formats.js";
 export { type Service, type ServiceInstance, Services, type ServicesOptions } from "./services.js";
 export { openSession, type Session, type SessionOptions } from "./session.js";
+export type { Task, TaskOptions } from "./task.js";
+export { type Holding, type LeaderOptions, whileLeader, whileLocked } from "./while-held.js";
+export { WorkQueue, type WorkQueueOptions } from "./work-queue/work-queue.js";
+export type { JobContext, JobHandler } from "./work-queue/worker.js";

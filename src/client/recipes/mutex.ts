@@ -9,7 +9,7 @@
 import { type CallOptions, type Compare, get, type ResponseHeader } from "../index.js";
 import { checkOptions } from "../unknown-options.js";
 import { HeldEntry, waitForFront } from "./held-entry.js";
-import { frontOptions, type QueueEntry, queuePrefix, rangeOf, type WaitOptions } from "./queue-key.js";
+import { frontOptions, type QueueEntry, queuePrefix, type WaitOptions } from "./queue-key.js";
 import type { Session } from "./session.js";
 import { withWaitLimit } from "./wait-limit.js";
 import { waitersOf } from "./waiters.js";
@@ -88,8 +88,8 @@ export class Mutex {
   ): Promise<{ readonly entry: QueueEntry; readonly isFront: boolean }> {
     const waiters = waitersOf(this.session);
     const front = get(this.prefix, frontOptions);
-    const { entry, answer } = await waiters.join(waiters.add(this.prefix), "", [front], signal);
-    const [owner] = rangeOf(answer, 1).kvs;
+    const { entry, reads } = await waiters.join(waiters.add(this.prefix), "", [front], signal);
+    const owner = reads[0]?.kvs[0];
     return { entry, isFront: owner === undefined || owner.createRevision === entry.revision };
   }
 }

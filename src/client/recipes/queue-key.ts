@@ -8,7 +8,6 @@
 import {
   type CallOptions,
   compare,
-  type RangeResponse,
   type RequestOp,
   type ResponseHeader,
   type TxnResponse,
@@ -51,13 +50,6 @@ export function queuePrefix(name: string): string {
 
 /** Read options that return the key at the front of the queue. */
 export const frontOptions = { prefix: true, sortBy: "create", order: "ascend", limit: 1 } as const;
-
-/** Returns the response to the read at this position of a transaction. */
-export function rangeOf(answer: TxnResponse, position: number): RangeResponse {
-  const response = answer.responses[position]?.response;
-  if (response?.$case === "responseRange") return response.value;
-  throw new TypeError(`operation ${position} was no read`);
-}
 
 /**
  * Executes `operation` if the session still has this entry; see `succeeded` in the response. Errors:

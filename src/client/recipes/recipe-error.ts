@@ -13,6 +13,7 @@ export class RecipeError extends Error {
       | "not-leader"
       | "no-leader"
       | "not-held"
+      | "job-failed"
       | "bad-name"
       | "bad-address"
       | "bad-format",
@@ -30,4 +31,12 @@ export function sessionLost(cause: unknown): RecipeError {
 /** The error for a deleted key. Its holder must treat it like a lost session, because others may have the lock. */
 export function entryLost(): RecipeError {
   return new RecipeError("session-lost", "somebody deleted the key of this session", undefined);
+}
+
+/** Checks the name of a recipe, and the functions that it calls much later. Errors: `RecipeError` bad-name; `TypeError`. */
+export function checkArguments(name: string, ...functions: readonly unknown[]): void {
+  if (typeof name !== "string" || name === "")
+    throw new RecipeError("bad-name", "the name must be a string that is not empty");
+  for (const given of functions)
+    if (typeof given !== "function") throw new TypeError(`${name} needs a function, and got ${typeof given}`);
 }

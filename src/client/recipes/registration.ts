@@ -198,7 +198,7 @@ export class Registration implements AsyncDisposable {
         .commit({ signal });
       this.change = undefined;
       this.following = new AbortController();
-      const options = { revision: header!.revision, signal: this.following.signal };
+      const options = { revision: header.revision, signal: this.following.signal };
       for (const [key] of this.entries) void this.follow(key, lease, options);
     } catch (error) {
       if (lease !== this.lease) await lease[Symbol.asyncDispose]();

@@ -45,12 +45,12 @@ export class Session implements AsyncDisposable {
     return this.kept.lost;
   }
 
-  /** True if the lease is older than its renewals by this client, so an earlier process may have left keys on it. Used by the recipes. */
+  /** @internal True if the lease is older than its renewals by this client, so an earlier process may have left keys on it. */
   get isInherited(): boolean {
     return this.kept.isInherited;
   }
 
-  /** Calls `listener` when the session may have reached another timeline. Used by the recipes. */
+  /** @internal Calls `listener` when the session may have reached another timeline. */
   onOtherServer(listener: () => void): void {
     this.kept.onOtherServer(listener);
   }

@@ -13,10 +13,10 @@ import { eitherSignal, onAbort } from "../../base/async/on-abort.js";
 import { utf8Bytes } from "../../base/bytes.js";
 import { pause } from "../../base/timers.js";
 import { canceledBy, isOverload, isShortage } from "../errors.js";
-import type { BytesLike, CallOptions, KeyValue, RequestOp, TxnResponse } from "../index.js";
+import type { BytesLike, CallOptions, KeyValue, Operation, RangeResponse } from "../index.js";
 import { compare, del, GrpcCode, get, isClientError, put, QuorateClientError } from "../index.js";
 import { KeyNames } from "./key-names.js";
-import { ifStillQueued, type QueueEntry, rangeOf, type Waiter } from "./queue-key.js";
+import { ifStillQueued, type QueueEntry, type Waiter } from "./queue-key.js";
 import { sessionLost } from "./recipe-error.js";
 import type { Session } from "./session.js";
 import { StrayKeys } from "./stray-keys.js";
@@ -30,7 +30,8 @@ const leaveMsMax = 100;
 interface JoinResult {
   readonly entry: QueueEntry;
   readonly existing: KeyValue | undefined;
-  readonly answer: TxnResponse;
+  /** The responses to the further reads. */
+  readonly reads: readonly RangeResponse[];
 }
 
 export class Waiters {
@@ -92,13 +93,13 @@ export class Waiters {
 
   /**
    * Creates the waiter's key at the end of the queue. If it has its key already or adopts one, nothing is written, and `existing` is the
-   * pair. The operations `also` run in the same transaction. After an error, the waiter has left the queue, or leaves it as soon as a
+   * pair. The reads `also` run in the same transaction. After an error, the waiter has left the queue, or leaves it as soon as a
    * server answers. The entry may have another waiter than the given one.
    */
   async join(
     waiter: Waiter,
     value: BytesLike,
-    also: readonly RequestOp[],
+    also: readonly Operation<RangeResponse>[],
     signal: AbortSignal | undefined,
   ): Promise<JoinResult> {
     const { client, lease, lost } = this.session;
@@ -116,8 +117,9 @@ export class Waiters {
         if (signal?.aborted === true) throw canceledBy(signal);
         if (lost.aborted) throw sessionLost(lost.reason);
         const answer = await txn.commit({ signal });
-        const existing = answer.succeeded ? undefined : rangeOf(answer, 0).kvs[0];
-        const revision = existing?.createRevision ?? answer.header!.revision;
+        const existing = answer.succeeded ? undefined : answer.results[0].kvs[0];
+        const [, ...reads] = answer.results;
+        const revision = existing?.createRevision ?? answer.header.revision;
         const isReleased = this.names.isOwn(waiter.name, revision);
         const isAdopted = this.session.isInherited && !isReleased;
         if (existing === undefined || isAdopted || this.isOwn(waiter, revision, ownAbove)) {
@@ -125,7 +127,7 @@ export class Waiters {
           if (waiter.revision !== undefined && (existing === undefined || revision !== waiter.revision))
             this.names.release(waiter.name, waiter.revision);
           waiter.revision = revision;
-          return { entry: { waiter, key, revision, header: answer.header! }, existing, answer };
+          return { entry: { waiter, key, revision, header: answer.header }, existing, reads };
         }
         if (!isReleased) break;
         await this.release(waiter, revision, { signal });

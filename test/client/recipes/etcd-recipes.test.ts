@@ -5,6 +5,8 @@ import { describe, expect, test } from "vitest";
 import { Election, Mutex, openSession } from "../../../src/client/recipes/index.js";
 import { etcdctlEnvironment, etcdctlProgram, etcdctlVersion, etcdVersion, startEtcd } from "../real-etcd.js";
 import { testRecipes, text } from "./recipe-suite.js";
+import { testTasks } from "./task-suite.js";
+import { testWorkQueue } from "./work-queue-suite.js";
 
 const reason = etcdVersion === undefined ? " (skipped: no etcd here)" : "";
 const noEtcdctl = etcdctlVersion === undefined;
@@ -12,6 +14,8 @@ const interop = noEtcdctl ? " (skipped: no etcdctl here)" : "";
 
 describe.skipIf(etcdVersion === undefined)(`recipes${reason}`, () => {
   const current = testRecipes(() => startEtcd());
+  testTasks(current, startEtcd);
+  testWorkQueue(current);
 
   test.skipIf(noEtcdctl)(`a lock excludes Go's lock and is excluded by it${interop}`, async () => {
     const { client, name, endpoint, keysOf, untilQueued } = current();

@@ -1,9 +1,16 @@
 /** The store comes back with older data, and then has more revisions than before. Two programs must not hold one lock unnoticed. */
 import { once } from "node:events";
 import { expect, onTestFinished, test } from "vitest";
-import type { QuorateClient } from "../../../src/client/index.js";
+import { put, type QuorateClient } from "../../../src/client/index.js";
 import { clientLimits } from "../../../src/client/limits.js";
-import { Election, Mutex, openSession, Services, type Session } from "../../../src/client/recipes/index.js";
+import {
+  Election,
+  Mutex,
+  openSession,
+  Services,
+  type Session,
+  WorkQueue,
+} from "../../../src/client/recipes/index.js";
 import { startRestorableServer } from "../restorable-server.js";
 
 const ttlSeconds = 600;
@@ -111,3 +118,28 @@ test.each([
     expect((await again).fencingRevision).toBeGreaterThan(first.fencingRevision);
   },
 );
+
+test("a worker whose completion a restore has lost does the job again", async () => {
+  const { far, near, proxy, save, restore } = await startRestorableServer();
+  const queue = new WorkQueue(far, "q");
+  const mayComplete = Promise.withResolvers<void>();
+  let [starts, completions] = [0, 0];
+  await queue.add("job");
+  await using _worker = queue.work(
+    async (job, { complete }) => {
+      starts++;
+      await mayComplete.promise;
+      await complete(put("done", job));
+      completions++;
+    },
+    { ttlSeconds, onError: () => {} },
+  );
+  await expect.poll(() => starts).toBe(1);
+  await save();
+  mayComplete.resolve();
+  await expect.poll(() => completions).toBe(1);
+  await restore();
+  proxy.resume();
+  await expect.poll(() => completions).toBe(2);
+  expect((await near().kv.get("done")).kvs).toMatchObject([{ version: 1n }]);
+});
