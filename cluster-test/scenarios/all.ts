@@ -42,6 +42,7 @@ import { runStandbyLine } from "./standby/standby-link.js";
 import { runDamages } from "./storage/damage.js";
 import { runFailpointLoop } from "./storage/failpoint-loop.js";
 import { runFullDisk } from "./storage/full-disk.js";
+import { workQueue } from "./work-queue/scenario.js";
 
 const mebibyte = 1024 * 1024;
 
@@ -332,6 +333,7 @@ const alerts: Scenario = {
 export const scenarios: readonly Scenario[] = [
   failpoints,
   reboots,
+  workQueue,
   rollingRestart,
   renewal,
   damages,

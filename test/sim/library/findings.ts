@@ -14,6 +14,10 @@ export const promises = {
   "one write": "a write is never executed twice",
   "true outcome":
     "a write that was answered is there, and one that failed without `mayHaveBeenApplied` is not",
+  "no lost job": "a job that was added is completed after the faults have ended",
+  "one completion": "a job is completed at most once, and `complete` says truly whether it has done so",
+  "one leader":
+    "the function of `whileLeader` begins only after the signal of each other one is aborted, and runs again after the faults",
   "small cost":
     "requests and bytes stay within a small multiple of what the programs asked for and what changed",
   "nothing left": "a program that has released everything holds no watch, timer, key or map entry",

@@ -1,11 +1,11 @@
 /**
  * Programs that use the client library, for each of some seeds. A failure means that a program could rely on a wrong copy, on a lock that
- * another one has too, or on a write that is executed twice. `npm run sim -- --library` repeats a single seed, or runs many more.
+ * another one has too, or on a write or a job that is executed twice. `npm run sim -- --library` repeats a single seed, or runs many more.
  */
 import { expect, test, vi } from "vitest";
 import { cases } from "../../support/vitest/runs.js";
 import { runnerOfFile } from "../runner/in-tests.js";
-import { libraryOptionsOf, librarySimulator } from "./options.js";
+import { type LibraryOptions, libraryOptionsOf, librarySimulator } from "./options.js";
 import { simulateLibrary } from "./simulate-library.js";
 
 const { passing } = runnerOfFile(librarySimulator);
@@ -14,11 +14,12 @@ const { passing } = runnerOfFile(librarySimulator);
 const durationMs = 10_000;
 
 test.each(
-  cases<readonly [number, "copies" | "locks" | "writes"]>(
+  cases<readonly [number, LibraryOptions["subject"]]>(
     [
       [2, "copies"],
       [4, "locks"],
       [5, "writes"],
+      [7, "jobs"],
     ],
     [
       [1, "copies"],

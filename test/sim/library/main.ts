@@ -6,7 +6,7 @@
  *   --processes N    runs N seeds at once
  *   --seconds S      simulated seconds with load and faults; default 20
  *   --members N      1 or 3; by default the seed decides
- *   --subject NAME   copies, locks or writes; by default the seed decides
+ *   --subject NAME   copies, locks, writes or jobs; by default the seed decides
  *   --faults a,b     kinds of faults, or "none"; by default the seed decides (options.ts)
  *   --bug NAME       plants a bug (planted-bugs.ts)
  *   --trace          prints the whole trace

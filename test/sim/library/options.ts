@@ -20,7 +20,7 @@ const memberFaults = ["kill", "power", "pause", "partition", "slowDisk", "stop"]
 export const troubles = ["cut", "outage", "reset", "compact", "restore"] as const;
 
 export const libraryFaults = [...memberFaults, ...troubles, "change", "drift", "etcd", "failover"] as const;
-export const subjects = ["copies", "locks", "writes"] as const;
+export const subjects = ["copies", "locks", "writes", "jobs"] as const;
 export type LibraryFault = (typeof libraryFaults)[number];
 export type TroubleKind = (typeof troubles)[number];
 

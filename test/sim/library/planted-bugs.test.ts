@@ -29,6 +29,8 @@ const expected: Readonly<Record<PlantedLibraryBug, Expectation>> = {
   "unproved-timeline": { subject: "copies", foundBy: "small cost" },
   "repeated-write": { subject: "writes", foundBy: "one write" },
   "denied-write": { subject: "writes", members: 1, foundBy: "true outcome" },
+  "unfenced-completion": { subject: "jobs", foundBy: "one completion" },
+  "dropped-job": { subject: "jobs", members: 1, faults: [], foundBy: "no lost job" },
   "exact-clocks": { subject: "locks", faults: ["outage", "drift"], foundBy: "lease" },
 };
 
@@ -36,6 +38,7 @@ const expected: Readonly<Record<PlantedLibraryBug, Expectation>> = {
 const searched = searchedBugs(plantedLibraryBugs, [
   "loop-too-slow", // copy-program.ts
   "foreign-key-deleted", // lock-judge.ts
+  "dropped-job", // job-programs.ts
 ]);
 
 const { search } = runnerOfFile(librarySimulator);

@@ -11,6 +11,7 @@ import type { Waiter } from "../../../src/client/recipes/queue-key.js";
 import type { Session } from "../../../src/client/recipes/session.js";
 import { StrayKeys } from "../../../src/client/recipes/stray-keys.js";
 import { Waiters } from "../../../src/client/recipes/waiters.js";
+import { Claim } from "../../../src/client/recipes/work-queue/claim.js";
 import { type Methods, replaceMethod, replaceValue } from "../../support/planted/replace-method.js";
 
 const bugs = {
@@ -89,6 +90,18 @@ const bugs = {
           return (usual.apply(this, call) as Promise<unknown>).catch((error: unknown) => {
             throw isClientError(error, GrpcCode.Unavailable) ? unsentError(error.code, error.message) : error;
           });
+        },
+    ),
+  /** A worker completes its job without checking that it still has the claim. */
+  "unfenced-completion": () => replaceMethod(Claim.prototype, "fence", () => () => []),
+  /** A job whose handler has thrown is removed. */
+  "dropped-job": () =>
+    replaceMethod(
+      Claim.prototype,
+      "postpone",
+      () =>
+        function (this: Claim) {
+          return this.complete([]);
         },
     ),
   /** A lease lasts its whole TTL by the clock of the program. */

@@ -1,4 +1,4 @@
-/** One run of the client library, from one seed: programs with copies, locks or writes, far from the members of their cluster. */
+/** One run of the client library, from one seed: programs with copies, locks, writes or jobs, far from the members of their cluster. */
 
 import { clientLimits } from "../../../src/client/limits.js";
 import { Dice } from "../../support/dice.js";
@@ -15,6 +15,7 @@ import { driftClocks } from "./clocks.js";
 import { copyPrograms } from "./copy-program.js";
 import { broken } from "./findings.js";
 import type { Ground, Programs } from "./ground.js";
+import { JobPrograms } from "./job-programs.js";
 import { Journal } from "./journal.js";
 import { LockJudge } from "./lock-judge.js";
 import { type LibraryOptions, sitesOptionsFor } from "./options.js";
@@ -45,6 +46,7 @@ const programsOf: Record<LibraryOptions["subject"], (names: readonly string[], g
     copies: copyPrograms,
     locks: (names, ground) => new LockJudge(names, ground),
     writes: (names, ground) => new SetPrograms(names, ground),
+    jobs: (names, ground) => new JobPrograms(names, ground),
   };
 
 export function simulateLibrary(options: LibraryOptions): Promise<Outcome> {

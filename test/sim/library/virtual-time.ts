@@ -31,11 +31,14 @@ export function inVirtualTime(
   Object.defineProperty(performance, "now", { configurable: true, value: nowMs });
   Date.now = () => Math.floor(wallMs + nowMs());
   Math.random = random;
+  let ids = 0;
+  Object.defineProperty(crypto, "randomUUID", { configurable: true, value: () => `id-${++ids}` });
   try {
     act(running);
   } finally {
     Object.assign(globalThis, Object.fromEntries(usual));
     Reflect.deleteProperty(performance, "now");
+    Reflect.deleteProperty(crypto, "randomUUID");
     Date.now = usualNow;
     Math.random = usualRandom;
   }
