@@ -1,5 +1,14 @@
 /** The types of the package, as its users' compilers find them: old and new ones, for CommonJS and for ES modules. */
-import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, test } from "vitest";
 import { startServer } from "../../src/embedded/testing.js";
@@ -73,6 +82,18 @@ test("completion offers nothing that only the client itself calls", async () => 
   writeFileSync(join(project, "names.mts"), program);
   const options = ["--strict", "--noEmit", "--module", "nodenext"];
   expect(await succeed(project, "node", compilers["TypeScript 7"](), ...options, "names.mts")).toBe("");
+});
+
+test("each example of the client's page compiles", async () => {
+  const page = readFileSync(join(repositoryRoot, "docs/develop/client.md"), "utf8");
+  const client = 'export declare const client: import("quorate/client").QuorateClient;';
+  const files = Array.from(page.matchAll(/^```ts\n(.*?)^```$/gms), ([, example], at) => {
+    writeFileSync(join(project, `example${at}.mts`), `${example}${client}`);
+    return `example${at}.mts`;
+  });
+  symlinkSync(join(repositoryRoot, "node_modules/zod"), join(project, "node_modules/zod"));
+  const options = ["--strict", "--noEmit", "--module", "nodenext", "--target", "esnext", "--skipLibCheck"];
+  expect(await succeed(project, "node", compilers["TypeScript 7"](), ...options, ...files)).toBe("");
 });
 
 describe("the first example of the client's page works as pasted into a new project", () => {

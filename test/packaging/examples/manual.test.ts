@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test, vi } from "vitest";
+import { z } from "zod";
 import type { QuorateClient } from "../../../src/client/index.js";
 import { startCluster, startServer } from "../../../src/embedded/testing.js";
 import { repositoryRoot } from "../../support/processes/server-binary.js";
@@ -40,10 +41,24 @@ async function run(page: string, start: string, known: Names, ...replaced: Repla
   return (await import(/* @vite-ignore */ file)).run(known);
 }
 
-test("client.md: reads, writes, transactions", async () => {
-  const own: Replacement = [/\["http:.*\]/, `["${server.endpoint}"]`];
-  const { succeeded, kvs } = await run("develop/client.md", "compare(", {}, own);
-  expect([succeeded, kvs]).toMatchObject([true, [{ version: 1n }]]);
+test("client.md: values and updates", async () => {
+  const client = server.client();
+  const { limits } = await run("develop/client.md", "z.object", { client, z }, [/.*"zod".*\n/, ""]);
+  expect(limits).toEqual({ max: 5 });
+  expect(await run("develop/client.md", "client.update(", { client })).toEqual({ visits: 1 });
+  await client.put("stock", "1");
+  await run("develop/client.md", "client.stm(", { client });
+  expect([await client.get("stock"), await client.get("orders/17")]).toEqual(["0", "paid"]);
+  await expect(run("develop/client.md", "client.stm(", { client })).rejects.toThrow("sold out");
+});
+
+test("client.md: ranges and transactions", async () => {
+  const client = server.client();
+  for (const key of ["config/a", "jobs/1", "owner"]) await client.put(key, "you");
+  using logged = vi.spyOn(console, "log").mockReturnValue();
+  const { kvs } = await run("develop/client.md", "kv.pages(", { client });
+  expect([kvs, logged.mock.calls]).toMatchObject([[{ version: 1n }], [["jobs/1", 3]]]);
+  expect(await run("develop/client.md", "compare(", { client })).toMatchObject({ owner: "you" });
 });
 
 test("client.md: a namespace, and a put with a TTL", async () => {
@@ -68,14 +83,14 @@ test("client.md: a live copy", async () => {
   logged.mockRestore();
 });
 
-test("client.md: users, watches, leases, locks", async () => {
+test("users, watches, leases and locks", async () => {
   const { connect } = await import("../../../src/client/index.js");
   const known = { connect, endpoints: [server.endpoint] };
-  const client = (await run("develop/client.md", "roleAdd", known)).client as QuorateClient;
+  const client = (await run("develop/connecting.md", "roleAdd", known)).client as QuorateClient;
   expect((await client.auth.userList()).users).toEqual(["alice"]);
   await run("develop/client.md", "leases.keep(10)", { client });
   expect((await client.leases.list()).leases).toEqual([]);
-  await run("develop/client.md", "new Mutex", { client });
+  await run("develop/recipes.md", "new Mutex", { client });
   const logged = vi.spyOn(console, "log").mockReturnValue();
   const watching = run("develop/client.md", "client.watch(", { client });
   const put = async (): Promise<number> => {
