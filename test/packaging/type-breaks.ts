@@ -148,7 +148,8 @@ export class TypeBreaks {
     const members = this.checker
       .getPropertiesOfType(type)
       .filter((member) => !(modifiersOf(member) & ModifierFlags.NonPublicAccessibilityModifier));
-    return new Map(members.map((member) => [member.name, member]));
+    // The name of a symbol ends with an id, which differs between the two versions.
+    return new Map(members.map((member) => [member.name.replace(/@\d+$/, ""), member]));
   }
 
   private compareSignatures(path: string, old: Signature, now: Signature | undefined): void {
