@@ -3,19 +3,15 @@
  * waits for its reader, and it does not resume.
  */
 import { pause } from "../../base/timers.js";
-import { WatchDefinition, type WatchRequest, type WatchResponse } from "../../gen/etcdserver.js";
+import type { WatchRequest, WatchResponse } from "../../gen/etcdserver.js";
 import type { KeyRange } from "../bytes.js";
 import type { DuplexHandlers, DuplexStream } from "../connection/connection.js";
-import { clientMethod } from "../connection/method.js";
 import { GrpcCode, type QuorateClientError, unsentError, watchCanceled } from "../errors.js";
 
-const watchMethod = clientMethod(WatchDefinition, "watch", "read");
-
-/** The part of a `Connection` that a replay needs. The dashboard has it on a WebSocket. */
+/** What a replay needs of a connection. The dashboard has it on a WebSocket. */
 export interface ReplayConnection {
   readonly callMs: number;
-  duplex(
-    method: typeof watchMethod,
+  openWatches(
     handlers: DuplexHandlers<WatchResponse>,
   ): Promise<Pick<DuplexStream<WatchRequest>, "send" | "pause" | "resume" | "cancel">>;
 }
@@ -37,7 +33,7 @@ export async function* replay(
   const received: WatchResponse[] = [];
   let failure: QuorateClientError | undefined;
   let news = new AbortController();
-  const stream = await connection.duplex(watchMethod, {
+  const stream = await connection.openWatches({
     onMessage(response) {
       received.push(response);
       stream.pause?.();

@@ -25,7 +25,7 @@ import type { Received } from "../responses.js";
 import type { Kv } from "../services/kv.js";
 import type { Timelines } from "../services/timelines.js";
 import { checkOptions } from "../unknown-options.js";
-import { replay } from "./replay.js";
+import { type ReplayConnection, replay } from "./replay.js";
 import { type HistorySource, type LostHistory, SeenHistory } from "./seen-history.js";
 import { WatchCreation, watchMethod } from "./watch-creation.js";
 import { Watcher } from "./watcher.js";
@@ -129,7 +129,8 @@ export class Watches {
 
   /** @internal The raw responses of a watch of the history, for `quorate history`. Programs use `watch`. */
   replay(key: Uint8Array, rangeEnd: Uint8Array, startRevision: bigint): AsyncIterable<WatchResponse> {
-    return replay(this.connection, { key, rangeEnd }, startRevision);
+    const openWatches: ReplayConnection["openWatches"] = (on) => this.connection.duplex(watchMethod, on);
+    return replay({ callMs: this.callMs, openWatches }, { key, rangeEnd }, startRevision);
   }
 
   private begin(key: BytesLike, options: WatchOptions, isForOneServer: boolean): Watcher {
