@@ -80,6 +80,19 @@ await picture("dashboard-keys", { viewport: screen, colorScheme: "dark" }, async
   for (const entry of ["config/", "database"]) await page.getByText(entry, { exact: true }).click();
   await page.getByRole("heading", { name: "config/database" }).waitFor();
 });
+await picture(
+  "dashboard-history",
+  { viewport: { ...screen, height: 640 }, colorScheme: "light" },
+  async (page) => {
+    await client.kv.delete("config/", { prefix: true });
+    await client.kv.put("config/features", '{"search":false}');
+    await page.keyboard.press("h");
+    await page.getByRole("searchbox").fill("config/");
+    await page.getByRole("cell", { name: "status/" }).first().waitFor({ state: "detached" });
+    await page.getByRole("row", { name: "deleted" }).getByRole("button", { name: "Undo…" }).click();
+    await page.getByText("The undo will").waitFor();
+  },
+);
 await picture("dashboard-phone", { viewport: { width: 390, height: 844 }, colorScheme: "light" }, (page) =>
   charts(page).waitFor(),
 );

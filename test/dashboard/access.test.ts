@@ -98,7 +98,7 @@ test("with users, the page begins with the login; a reload stays logged in, and 
   await logIn(page, "ann", "wrong");
   await page.getByRole("alert").filter({ hasText: "authentication failed" }).waitFor();
   await logIn(page, "ann", "ann's");
-  await page.getByText("permission denied").first().waitFor();
+  await page.getByText("keys that you may not read").waitFor();
   // What the user may read is one click away.
   await page.getByRole("button", { name: "public/…" }).click();
   await page.getByRole("button", { name: "public/a" }).click();

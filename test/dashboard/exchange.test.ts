@@ -2,10 +2,12 @@
 import { readFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
 import { beforeEach, expect, test } from "vitest";
+import { readPairs } from "../../src/base/exchange/reader.js";
 import { linesOf, numbered } from "../cli/exchange/site.js";
 import { textAt } from "../embedded/text-at.js";
 import { run } from "../support/fakes/fake-host.js";
 import { useDashboard } from "./browser.js";
+import { putAll, storedPairs } from "./stored-pairs.js";
 
 const dashboard = useDashboard();
 beforeEach(() => dashboard.server.reset());
@@ -28,7 +30,7 @@ async function openExchange() {
   };
 }
 
-test("an export is that of the command, and its table brings back no key that had a lease", async () => {
+test("an export is that of the command, and neither of its files brings back a key that had a lease", async () => {
   const client = dashboard.server.client();
   const long = "1\n2".repeat(100);
   await client.kv.put("a", long);
@@ -40,10 +42,14 @@ test("an export is that of the command, and its table brings back no key that ha
   });
   expect(await save("Export these keys")).toEqual(command.out);
   const table = await save("For a spreadsheet");
+  await page.getByText("Saved 2 keys, and left out 1 key with a lease").waitFor();
+  expect(String(table)).not.toContain("lock");
   await dashboard.server.reset();
+  await choose(command.out);
+  await page.getByText("leaves out 1 key that had a lease").waitFor();
+  await click("Cancel");
   await choose(gzipSync(table));
   await page.getByText("None of them exists yet").waitFor();
-  await page.getByText("leaves out 1 key that had a lease").waitFor();
   await click("Write 2 keys");
   await page.getByText("Wrote 2 keys").waitFor();
   const { kvs } = await client.kv.get("", { prefix: true });
@@ -67,16 +73,68 @@ test("an ambiguous file is read as the user says, and a key keeps the lease that
   expect((await client.kv.get("lock")).kvs[0]!.lease).toBe(lease);
 });
 
-test("an import that stops says how far it got, and overwrites no later write", async () => {
+test("an export has the listed keys and no others, and only that of a prefix lets an import delete", async () => {
+  const client = dashboard.server.client();
+  // More than the member lists in one answer.
+  const many = numbered(1_100);
+  await putAll(client, { ...many, "web/APP": "1", "web/APP/x": "2", "secret/key": "3" });
+  const { page, save } = await openExchange();
+  const quorate = (words: readonly string[], stdin: Buffer) =>
+    run([...words, `--endpoints=${dashboard.server.endpoint}`], { program: "quorate", stdin: String(stdin) });
+  for (const [kind, text, listed, keys] of [
+    ["Begins with", "web/", "2 keys,", ["web/APP", "web/APP/x"]],
+    ["Contains", "app", "1,102 keys,", [...Object.keys(many), "web/APP", "web/APP/x"]],
+    ["Exactly", "web/APP", /^web\/APP$/, ["web/APP"]],
+  ] as const) {
+    await page.getByRole("searchbox").fill(text);
+    await page.getByText(kind, { exact: true }).click();
+    if (kind === "Exactly") await page.getByText("Order").waitFor({ state: "detached" });
+    await page.getByText(listed).first().waitFor();
+    for (const button of ["Export these keys", "For a spreadsheet"]) {
+      const file = await save(button);
+      expect(readPairs(file).map(({ key }) => Buffer.from(key).toString())).toEqual(keys);
+      const { error } = await quorate(["import", "--prefix=web/", "--delete", "--dry-run"], file);
+      expect(error.includes("needs a complete input"), kind).toBe(kind !== "Begins with");
+    }
+  }
+});
+
+test("an import writes nothing if a value is too large, and overwrites no later write", async () => {
   const client = dashboard.server.client();
   const { page, click, choose } = await openExchange();
-  await choose(linesOf({ ...numbered(101), z: "x".repeat(1_600_000) }));
-  await click("Write 102 keys");
-  await page.getByText("Wrote 0 of 102 keys: etcdserver: request is too large").waitFor();
-  await choose(linesOf(numbered(101)));
+  await choose(linesOf({ ...numbered(200), z: "x".repeat(1_600_000) }));
+  await click("Write 201 keys");
+  await page.getByText("Wrote 0 of 201 keys. Line 201: z (1600000 bytes) does not fit").waitFor();
+  await click("Cancel");
+  await choose(linesOf(numbered(200)));
   await page.getByText("None of them exists yet").waitFor();
   await client.kv.put("app/0100", "theirs");
-  await click("Write 101 keys");
-  await page.getByText("Wrote 100 of 101 keys: somebody has changed a key").waitFor();
+  await click("Write 200 keys");
+  await page.getByText("Wrote 199 keys").waitFor();
+  await page.getByRole("figure", { name: "Not written" }).getByText("app/0100").waitFor();
   expect(await textAt(client, "app/0100")).toBe("theirs");
+});
+
+test("an import that is stopped says how far it got, and can continue", async () => {
+  const client = dashboard.server.client();
+  const { page, click, choose } = await openExchange();
+  await choose(linesOf(numbered(2_000)));
+  await page.getByText("None of them exists yet").waitFor();
+  const stopped = Promise.withResolvers<void>();
+  let writes = 0;
+  await page.context().route("**/v3/kv/txn", async (route) => {
+    if (++writes > 7) await stopped.promise;
+    await route.continue();
+  });
+  await click("Write 2,000 keys");
+  await page.getByText(/^Wrote \d+ of 2,000 keys/).waitFor();
+  await click("Stop");
+  stopped.resolve();
+  const text = await page.getByText("Stopped after").innerText();
+  const stored = Object.keys(await storedPairs(client)).length;
+  expect(stored).toBeLessThan(1_500);
+  expect(text).toBe(`Stopped after ${stored.toLocaleString("en")} of 2,000 keys.`);
+  await click("Write 2,000 keys");
+  await page.getByText("Wrote 2,000 keys").waitFor();
+  expect(await storedPairs(client)).toEqual(numbered(2_000));
 });

@@ -43,7 +43,7 @@ test.each([phone, desktop])("the tree opens folder by folder at $width pixels", 
   // On a phone the value takes the place of the tree.
   expect(await page.getByRole("searchbox").isVisible()).toBe(!isPhone);
   // A screen reader goes on where the value is.
-  expect(await page.evaluate("document.activeElement.textContent")).toBe(isPhone ? "a/b/c" : "c6 B");
+  expect(await page.evaluate("document.activeElement.textContent")).toBe(isPhone ? "a/b/c" : "c");
   if (isPhone) await page.getByRole("button", { name: "All keys" }).click();
   await page.getByRole("button", { name: "d", exact: true }).click();
   await page.getByRole("heading", { name: "a/d" }).waitFor();
@@ -75,7 +75,7 @@ test("folders have counts and sizes, and the largest or the last changed come fi
     await client.kv.put(key, key === "b/1" ? "b".repeat(2_048) : "1");
   await client.kv.put("a/1", "2");
   const page = await dashboard.open("keys");
-  const first = () => page.locator(".entry").first().innerText();
+  const first = () => page.locator(".tree > li").first().innerText();
   await expect.poll(first).toMatch(/^a\/\s+2\s+8 B$/);
   await page.getByText("Size", { exact: true }).click();
   await expect.poll(first).toMatch(/^b\/\s+2\s+2.1 kB$/);
@@ -320,11 +320,14 @@ test("the page of changes goes on when its member has restarted", async () => {
     })
     .toBeGreaterThan(0);
   await member!.stop();
-  await page.getByRole("alert").waitFor();
+  await page
+    .getByRole("alert")
+    .filter({ hasText: /^The member/ })
+    .waitFor();
   await member!.start();
   await member!.client().kv.put("after", "1");
   await seen("after").waitFor();
-  expect(await page.getByRole("alert").count()).toBe(0);
+  await expect.poll(() => page.getByRole("alert").count()).toBe(0);
 });
 
 test("changes appear as they happen", async () => {

@@ -1,9 +1,9 @@
-import { useState } from "preact/hooks";
-import { sameBytes, shownKey } from "../api/bytes.js";
+import { shownKey } from "../api/bytes.js";
 import { neverMs, usePolled } from "../api/polled.js";
-import { get, type Pair, putIfSame } from "../api/store.js";
+import { get, type Pair } from "../api/store.js";
 import { Empty, Loaded, Notice } from "../parts/states.js";
 import { listKeys } from "./key-list.js";
+import { Restore } from "./restore.js";
 import { preview } from "./value-editor.js";
 
 interface DeletedKeyProps {
@@ -15,15 +15,6 @@ interface DeletedKeyProps {
 /** A key that does not exist: its last value can be brought back until a compaction drops it, unless it had a lease. */
 export function DeletedKey({ of: key, readOnly, onChanged }: DeletedKeyProps) {
   const last = usePolled(async () => ({ pair: await lastValueOf(key) }), neverMs, [shownKey(key)]);
-  const [problem, setProblem] = useState<string>();
-  const restore = async ({ value }: Pair): Promise<void> => {
-    try {
-      if (await putIfSame(key, value, "0")) onChanged(key);
-      else setProblem("Somebody else has written this key meanwhile.");
-    } catch (error) {
-      setProblem((error as Error).message);
-    }
-  };
   return (
     <Loaded from={last}>
       {({ pair }) =>
@@ -37,14 +28,11 @@ export function DeletedKey({ of: key, readOnly, onChanged }: DeletedKeyProps) {
             <p>
               <code>{preview(pair.value)}</code>
             </p>
-            {problem && <Notice kind="bad">{problem}</Notice>}
             {pair.lease !== "0" && (
               <p>It had a lease, and would never expire without it. Let its program write it again.</p>
             )}
             {!readOnly && pair.lease === "0" && (
-              <button type="button" onClick={() => restore(pair)}>
-                Restore
-              </button>
+              <Restore of={key} value={pair.value} modRevision="0" onRestored={() => onChanged(key)} />
             )}
           </>
         )
@@ -54,8 +42,8 @@ export function DeletedKey({ of: key, readOnly, onChanged }: DeletedKeyProps) {
 }
 
 async function lastValueOf(key: Uint8Array): Promise<Pair | undefined> {
-  const { entries } = await listKeys({ prefix: key, isFlat: true, deleted: true, limit: 1 });
+  const { entries } = await listKeys({ prefix: key, isFlat: true, deleted: true, exact: true });
   const [found] = entries;
-  if (found === undefined || !sameBytes(found.key, key)) return undefined;
+  if (found === undefined) return undefined;
   return get(key, String(BigInt(found.modRevision) - 1n));
 }

@@ -1,7 +1,7 @@
 /** Unsaved edits. They survive a visit to other keys and pages, and the browser asks before it closes the page. */
 import { useEffect, useState } from "preact/hooks";
 import { shownKey } from "../api/bytes.js";
-import { session } from "../api/session.js";
+import { holdUserData } from "../api/session.js";
 import type { Pair } from "../api/store.js";
 import type { Form } from "./value-forms.js";
 
@@ -24,8 +24,7 @@ interface Drafts {
   newKey: NewKeyDraft | undefined;
 }
 
-/** The drafts of each user. The next user of this tab must not see them, and they return when their author logs in again. */
-const byUser = new Map<string, Drafts>();
+const drafts: Drafts = { values: new Map(), newKey: undefined };
 const listeners = new Set<() => void>();
 
 /** Browsers show their own text. Some look at the one and some at the other. */
@@ -34,25 +33,27 @@ const askToStay = (event: BeforeUnloadEvent): void => {
   event.returnValue = true;
 };
 
-function own(): Drafts {
-  const current = session();
-  const user = current.kind === "loggedIn" ? current.user : "";
-  const drafts = byUser.get(user) ?? { values: new Map(), newKey: undefined };
-  byUser.set(user, drafts);
-  return drafts;
+holdUserData({
+  isUnsaved,
+  forget() {
+    drafts.values.clear();
+    setNewKey(undefined);
+  },
+});
+
+function isUnsaved(): boolean {
+  const { values, newKey } = drafts;
+  return values.size > 0 || (newKey !== undefined && newKey.key + newKey.value !== "");
 }
 
 function changed(): void {
-  const hasText = [...byUser.values()].some(
-    ({ values, newKey }) => values.size > 0 || (newKey !== undefined && newKey.key + newKey.value !== ""),
-  );
-  if (hasText) addEventListener("beforeunload", askToStay);
+  if (isUnsaved()) addEventListener("beforeunload", askToStay);
   else removeEventListener("beforeunload", askToStay);
   for (const listener of listeners) listener();
 }
 
 export function setDraft(key: Uint8Array, draft: Draft | undefined): void {
-  const { values } = own();
+  const { values } = drafts;
   if (draft === undefined) values.delete(shownKey(key));
   else values.set(shownKey(key), draft);
   changed();
@@ -60,11 +61,11 @@ export function setDraft(key: Uint8Array, draft: Draft | undefined): void {
 
 /** Sets the draft of a new key; undefined discards it. */
 export function setNewKey(draft: NewKeyDraft | undefined): void {
-  own().newKey = draft;
+  drafts.newKey = draft;
   changed();
 }
 
-/** The drafts of this user, always the newest. */
+/** The drafts, always the newest. */
 export function useDrafts(): Readonly<Drafts> {
   const [, render] = useState(0);
   useEffect(() => {
@@ -72,5 +73,5 @@ export function useDrafts(): Readonly<Drafts> {
     listeners.add(listener);
     return () => void listeners.delete(listener);
   }, []);
-  return own();
+  return drafts;
 }

@@ -3,7 +3,7 @@ import { usePolled } from "../api/polled.js";
 import { range } from "../api/store.js";
 import { Empty, Loaded } from "../parts/states.js";
 
-const intervalMs = 5_000;
+const intervalMs = 3_000;
 
 interface ExactKeyProps {
   readonly name: string;
@@ -24,7 +24,7 @@ export function ExactKey({ name, changes, onSelect }: ExactKeyProps) {
           <ul class="tree">
             <li>
               <button type="button" class="entry" onClick={() => onSelect(key)}>
-                {name}
+                <span class="name">{name}</span>
               </button>
             </li>
           </ul>

@@ -1,10 +1,10 @@
 /** Reads the file of an import with the reader of `quorate import`. */
-import { type ExchangedPair, FormatError, type Reading } from "../../../src/base/exchange/format.js";
-import { readPairs } from "../../../src/base/exchange/reader.js";
+import { FormatError, type Reading } from "../../../src/base/exchange/format.js";
+import { type ReadPair, readPairs } from "../../../src/base/exchange/reader.js";
 import { damagedGzipText, isGzip } from "../../../src/base/exchange/signatures.js";
 
 /** Errors: FormatError. */
-export async function pairsOfFile(file: Blob, reading?: Reading): Promise<readonly ExchangedPair[]> {
+export async function pairsOfFile(file: Blob, reading?: Reading): Promise<readonly ReadPair[]> {
   return readPairs(await contentOf(file), reading);
 }
 

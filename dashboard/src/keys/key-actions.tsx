@@ -1,10 +1,11 @@
 import { useState } from "preact/hooks";
 import { bytesText } from "../../../src/base/text/quantities.js";
-import { readableText, shownKey, utf8 } from "../api/bytes.js";
-import { copyPair, type Pair, remove } from "../api/store.js";
-import { AskFirst, Dialog } from "../parts/dialog.js";
-import { Notice } from "../parts/states.js";
-import { setDraft, useDrafts } from "./drafts.js";
+import { readableText, sameBytes, shownKey, utf8 } from "../api/bytes.js";
+import { useRights } from "../api/rights.js";
+import { copyPair, get, type Pair, writeIfSame } from "../api/store.js";
+import { Question } from "../parts/dialog.js";
+import { type Draft, setDraft, useDrafts } from "./drafts.js";
+import { mayWriteSome } from "./may-write.js";
 
 interface KeyActionsProps {
   readonly pair: Pair;
@@ -13,78 +14,107 @@ interface KeyActionsProps {
 
 /** Copies, renames or deletes one key. */
 export function KeyActions({ pair, onChanged }: KeyActionsProps) {
-  const [naming, setNaming] = useState<"Copy" | "Rename">();
-  const { key, value, lease } = pair;
-  const hasDraft = useDrafts().values.has(shownKey(key));
-  const deleteIt = async (): Promise<void> => {
-    await remove(key, { prefix: false });
-    setDraft(key, undefined);
-    onChanged(undefined);
-  };
+  const [asked, setAsked] = useState<"Copy" | "Rename" | "Delete">();
+  const rights = useRights();
+  const props = { pair, onChanged, onClose: () => setAsked(undefined) };
   return (
     <>
-      <button type="button" onClick={() => setNaming("Copy")}>
-        Copy…
-      </button>
-      <button type="button" onClick={() => setNaming("Rename")}>
-        Rename…
-      </button>
-      <AskFirst label="Delete…" title={`Delete ${shownKey(key)}?`} action="Delete" run={deleteIt}>
-        <p>
-          Programs that read it find nothing from now on. Its value ({bytesText(value.length)}) can be brought
-          back until the next compaction.
-        </p>
-        {hasDraft && <p>What you have typed and not saved is lost.</p>}
-        {lease !== "0" && <p>The program that wrote it keeps it with a lease, and may write it again.</p>}
-      </AskFirst>
-      {naming && <NameDialog {...{ pair, onChanged }} action={naming} onClose={() => setNaming(undefined)} />}
+      {mayWriteSome(rights) && (
+        <button type="button" onClick={() => setAsked("Copy")}>
+          Copy…
+        </button>
+      )}
+      {rights.mayWrite(pair.key) && (
+        <>
+          <button type="button" onClick={() => setAsked("Rename")}>
+            Rename…
+          </button>
+          <button type="button" class="danger" onClick={() => setAsked("Delete")}>
+            Delete…
+          </button>
+        </>
+      )}
+      {asked === "Delete" ? (
+        <DeleteQuestion {...props} />
+      ) : (
+        asked && <NameQuestion {...props} action={asked} />
+      )}
     </>
   );
 }
 
-interface NameDialogProps extends KeyActionsProps {
-  readonly action: "Copy" | "Rename";
+interface KeyQuestionProps extends KeyActionsProps {
   readonly onClose: () => void;
 }
 
-function NameDialog({ pair, onChanged, action, onClose }: NameDialogProps) {
-  const [target, setTarget] = useState(readableText(pair.key) ?? "");
-  const [problem, setProblem] = useState<string>();
-  const run = async (event: SubmitEvent): Promise<void> => {
-    event.preventDefault();
-    try {
-      if (await copyPair(pair, utf8(target), { move: action === "Rename" })) {
-        onClose();
-        onChanged(utf8(target));
-      } else setProblem("The key has changed meanwhile, or the new name is taken.");
-    } catch (error) {
-      setProblem((error as Error).message);
-    }
+function DeleteQuestion({ pair: { key, value, lease, modRevision }, onChanged, onClose }: KeyQuestionProps) {
+  const hasDraft = useDrafts().values.has(shownKey(key));
+  const run = async (): Promise<void> => {
+    if (!(await writeIfSame([{ key, modRevision }], [{ key }])))
+      throw new Error("Somebody has just changed this key, so it was not deleted.");
+    setDraft(key, undefined);
+    onChanged(undefined);
   };
   return (
-    <Dialog title={`${action} ${shownKey(pair.key)}`} onClose={onClose}>
-      <form onSubmit={run}>
-        <label class="field">
-          New name
-          <input
-            required
-            autofocus
-            autocapitalize="none"
-            spellcheck={false}
-            value={target}
-            onInput={({ currentTarget }) => setTarget(currentTarget.value)}
-          />
-        </label>
-        {problem && <Notice kind="bad">{problem}</Notice>}
-        <div class="answers">
-          <button type="button" onClick={onClose}>
-            Cancel
-          </button>
-          <button type="submit" class="primary">
-            {action}
-          </button>
-        </div>
-      </form>
-    </Dialog>
+    <Question title={`Delete ${shownKey(key)}?`} action="Delete" {...{ run, onClose }}>
+      <p>
+        Programs that read it find nothing from now on.{" "}
+        {lease === "0"
+          ? `Its value (${bytesText(value.length)}) can be brought back until the next compaction.`
+          : "It has a lease, so only the program that wrote it can bring it back."}
+      </p>
+      {hasDraft && <p>What you have typed and not saved is lost.</p>}
+    </Question>
   );
+}
+
+function NameQuestion({
+  pair,
+  onChanged,
+  action,
+  onClose,
+}: KeyQuestionProps & { readonly action: "Copy" | "Rename" }) {
+  const [name, setName] = useState(readableText(pair.key) ?? "");
+  const draft = useDrafts().values.get(shownKey(pair.key));
+  const move = action === "Rename";
+  const target = utf8(name);
+  const run = async (): Promise<void> => {
+    if (!(await copyPair(pair, target, { move })))
+      throw new Error("The key has changed meanwhile, or the new name is taken.");
+    if (move && draft !== undefined) await moveDraft(draft, target);
+    onChanged(target);
+  };
+  return (
+    <Question
+      title={`${action} ${shownKey(pair.key)}`}
+      isHarmless
+      isBlocked={name === "" || sameBytes(target, pair.key)}
+      {...{ action, run, onClose }}
+    >
+      <label class="field">
+        New name
+        <input
+          autocapitalize="none"
+          spellcheck={false}
+          value={name}
+          onInput={({ currentTarget }) => setName(currentTarget.value)}
+        />
+      </label>
+      {draft && (
+        <p>
+          {move
+            ? "Your unsaved edit moves to the new name."
+            : "The copy gets the saved value, without your edit."}
+        </p>
+      )}
+    </Question>
+  );
+}
+
+/** The draft may replace the new pair only if that has the value from which the edit began. */
+async function moveDraft(draft: Draft, target: Uint8Array): Promise<void> {
+  const moved = await get(target).catch(() => undefined);
+  const isSame = moved !== undefined && sameBytes(moved.value, draft.of.value);
+  setDraft(target, { ...draft, of: isSame ? moved : { ...draft.of, key: target } });
+  setDraft(draft.of.key, undefined);
 }

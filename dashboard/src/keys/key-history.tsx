@@ -3,9 +3,10 @@ import { bytesText } from "../../../src/base/text/quantities.js";
 import { readableText } from "../api/bytes.js";
 import { GatewayError } from "../api/gateway.js";
 import { neverMs, usePolled } from "../api/polled.js";
-import { get, type Pair, putIfSame } from "../api/store.js";
-import { Loaded, Notice } from "../parts/states.js";
+import { get, type Pair } from "../api/store.js";
+import { Loaded } from "../parts/states.js";
 import { Changes } from "./changes.js";
+import { Restore } from "./restore.js";
 import { preview } from "./value-editor.js";
 import { bestForm, inForm } from "./value-forms.js";
 
@@ -20,28 +21,21 @@ interface KeyHistoryProps {
 export function KeyHistory({ pair, readOnly, onRestored }: KeyHistoryProps) {
   const [count, setCount] = useState(pageValues);
   const loaded = usePolled(() => historyOf(pair.key, pair, count), neverMs, [count]);
-  const [problem, setProblem] = useState<string>();
-  const restore = async (old: Pair): Promise<void> => {
-    try {
-      if (await putIfSame(pair.key, old.value, pair.modRevision)) onRestored();
-      else setProblem("Somebody else has changed this key meanwhile.");
-    } catch (failure) {
-      setProblem((failure as Error).message);
-    }
-  };
   return (
     <Loaded from={loaded}>
       {({ values, isCut }) => (
         <>
-          {problem && <Notice kind="bad">{problem}</Notice>}
           <ol class="history">
             {values.map((old, at) => (
               <li key={old.modRevision}>
                 <OldValue {...{ old, before: values[at + 1] }} />
                 {at > 0 && !readOnly && (
-                  <button type="button" onClick={() => restore(old)}>
-                    Restore
-                  </button>
+                  <Restore
+                    of={pair.key}
+                    value={old.value}
+                    modRevision={pair.modRevision}
+                    onRestored={onRestored}
+                  />
                 )}
               </li>
             ))}
@@ -105,7 +99,7 @@ async function historyOf(key: Uint8Array, newest: Pair, count: number): Promise<
       values.push(before);
       oldest = before;
     } catch (error) {
-      if (!(error instanceof GatewayError) || !error.message.includes("compacted")) throw error;
+      if (!(error instanceof GatewayError) || error.failure !== "Compacted") throw error;
       return { values, isCut: true };
     }
   }

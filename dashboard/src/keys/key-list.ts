@@ -1,6 +1,8 @@
 /** Folders and keys with their sizes, as the member lists them. The store knows no folders: keys have them in common up to a "/". */
-import { fromBase64, joinBytes, prefixEnd, toBase64, utf8 } from "../api/bytes.js";
-import { call } from "../api/gateway.js";
+import { emptyBytes } from "../../../src/base/bytes.js";
+import { type KeyListEntry, KeyListOrder } from "../../../src/gen/quorate.js";
+import { joinBytes, prefixEnd, utf8 } from "../api/bytes.js";
+import { rpc } from "../api/gateway.js";
 
 export type KeyOrder = "name" | "size" | "change" | "history";
 
@@ -36,50 +38,81 @@ interface KeyListOptions {
   /** Includes deleted keys that still have a history. */
   readonly deleted?: boolean;
   readonly since?: string;
+  /** Lists only the key that `prefix` names, which needs no permission for others. */
+  readonly exact?: boolean;
 }
 
 /** The member lists no more in one answer. */
 export const listedMax = 1_000;
-type JsonEntry = Readonly<Record<string, string | boolean | undefined>>;
 
-function entryOf(json: JsonEntry): KeyEntry {
-  const number = (name: string): number => Number(json[name] ?? 0);
+const orders: Readonly<Record<KeyOrder, KeyListOrder>> = {
+  name: KeyListOrder.NAME,
+  size: KeyListOrder.SIZE,
+  change: KeyListOrder.CHANGE,
+  history: KeyListOrder.HISTORY,
+};
+
+function entryOf({
+  name,
+  isFolder,
+  keys,
+  bytes,
+  historyBytes,
+  newBytes,
+  modRevision,
+}: KeyListEntry): KeyEntry {
   return {
-    key: fromBase64(json.name as string | undefined),
-    isFolder: json.is_folder === true,
-    keys: number("keys"),
-    bytes: number("bytes"),
-    historyBytes: number("history_bytes"),
-    newBytes: number("new_bytes"),
-    modRevision: String(json.mod_revision ?? "0"),
+    key: name,
+    isFolder,
+    keys: Number(keys),
+    bytes: Number(bytes),
+    historyBytes: Number(historyBytes),
+    newBytes: Number(newBytes),
+    modRevision: String(modRevision),
   };
 }
 
 /** Errors: GatewayError. */
 export async function listKeys(options: KeyListOptions, signal?: AbortSignal): Promise<KeyList> {
-  const { prefix, order = "name", limit, from, contains = "", isFlat, deleted, since } = options;
-  const answer = await call<{ entries?: readonly JsonEntry[]; entry_count?: string; total?: JsonEntry }>(
+  const { prefix, order = "name", limit = 0, from = emptyBytes, contains = "", since = "0" } = options;
+  const { isFlat = false, deleted = false, exact = false } = options;
+  const { entries, entryCount, total } = await rpc(
     "keys/list",
     {
-      prefix: toBase64(prefix),
-      from: from && toBase64(from),
-      delimiter: isFlat ? undefined : toBase64(utf8("/")),
-      contains: toBase64(utf8(contains)),
-      order: order.toUpperCase(),
-      limit,
+      prefix,
+      from,
+      delimiter: utf8(isFlat ? "" : "/"),
+      contains: utf8(contains),
+      order: orders[order],
+      limit: BigInt(limit),
       deleted,
-      since_revision: since,
+      sinceRevision: BigInt(since),
+      exact,
     },
     { signal },
   );
-  return {
-    entries: (answer.entries ?? []).map(entryOf),
-    entryCount: Number(answer.entry_count ?? 0),
-    total: entryOf(answer.total ?? {}),
-  };
+  return { entries: entries.map(entryOf), entryCount: Number(entryCount), total: entryOf(total!) };
+}
+
+/** Lists up to `count` entries. Only a list that is sorted by name can continue beyond one answer. Errors: GatewayError. */
+export async function firstEntries(
+  options: KeyListOptions,
+  count: number,
+  signal: AbortSignal,
+): Promise<KeyList> {
+  const first = await listKeys({ ...options, limit: Math.min(count, listedMax) }, signal);
+  const entries = [...first.entries];
+  let hasMore = (options.order ?? "name") === "name" && first.entryCount > entries.length;
+  while (hasMore && entries.length < count) {
+    const limit = Math.min(count - entries.length, listedMax);
+    const next = await listKeys({ ...options, from: afterEntry(entries.at(-1)!), limit }, signal);
+    entries.push(...next.entries);
+    hasMore = next.entryCount > next.entries.length;
+  }
+  return { ...first, entries };
 }
 
 /** The key at which a list sorted by name continues after this entry. */
-export function afterEntry({ key, isFolder }: KeyEntry): Uint8Array {
+function afterEntry({ key, isFolder }: KeyEntry): Uint8Array {
   return isFolder ? prefixEnd(key) : joinBytes(key, Uint8Array.of(0));
 }

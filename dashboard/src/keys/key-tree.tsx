@@ -1,12 +1,12 @@
-import type { ComponentChildren } from "preact";
 import { useEffect, useId, useState } from "preact/hooks";
 import { bytesText, countText } from "../../../src/base/text/quantities.js";
 import { sameBytes, shownKey } from "../api/bytes.js";
-import { Code, GatewayError } from "../api/gateway.js";
-import { Empty, Notice } from "../parts/states.js";
-import { afterEntry, type KeyEntry, type KeyList, type KeyOrder, listedMax, listKeys } from "./key-list.js";
+import { usePolled } from "../api/polled.js";
+import { Empty, Loaded } from "../parts/states.js";
+import { firstEntries, type KeyEntry, type KeyList, type KeyOrder, listedMax } from "./key-list.js";
 
 const pageEntries = 200;
+const intervalMs = 3_000;
 
 export interface FolderProps {
   readonly prefix: Uint8Array;
@@ -19,81 +19,52 @@ export interface FolderProps {
   readonly changes: number;
   /** The folder above shows this part of the names. */
   readonly above?: Uint8Array;
-  /** Stands below the error for a user without permission. */
-  readonly denied?: ComponentChildren;
-  /** Receives the loaded list, or undefined if loading failed. */
+  /** Receives each loaded list. */
   readonly onLoaded?: ((list: KeyList | undefined) => void) | undefined;
 }
 
 /** The keys and folders below a prefix. The member sorts them, and reads no values for them. */
 export function Folder(props: FolderProps) {
-  const { level, error, loadMore } = useLevel(props);
-  if (error)
+  const { prefix, order, contains = "", changes, above, onLoaded } = props;
+  const [wanted, setWanted] = useState(pageEntries);
+  const options = { prefix, order, contains, isFlat: contains !== "" };
+  const level = usePolled((signal) => firstEntries(options, wanted, signal), intervalMs, [
+    shownKey(prefix),
+    order,
+    contains,
+    changes,
+    wanted,
+  ]);
+  useEffect(() => onLoaded?.(level.value), [level.value]);
+  const list = ({ entries, entryCount }: KeyList) => {
+    if (entries.length === 0) return <Empty title="No keys" />;
+    const left = entryCount - entries.length;
+    const hasMore = order === "name" || entries.length < listedMax;
     return (
-      <>
-        <Notice kind="bad">{error.message}</Notice>
-        {error instanceof GatewayError && error.code === Code.PermissionDenied && props.denied}
-      </>
+      <ul class="tree">
+        {entries.map((entry) => (
+          <Entry key={shownKey(entry.key)} {...props} entry={entry} isAlone={entryCount === 1} />
+        ))}
+        {left > 0 && (
+          <li>
+            {hasMore ? (
+              <button type="button" class="plain" onClick={() => setWanted(entries.length + pageEntries)}>
+                {countText(left)} more…
+              </button>
+            ) : (
+              <span class="quiet">{countText(left)} more. Search for a name to find others.</span>
+            )}
+          </li>
+        )}
+      </ul>
     );
-  if (level === undefined) return <output class="quiet">Loading…</output>;
-  const { entries, entryCount } = level;
-  if (entries.length === 0) return <Empty title="No keys" />;
-  const left = entryCount - entries.length;
-  return (
-    <ul class="tree">
-      {entries.map((entry) => (
-        <Entry key={shownKey(entry.key)} {...props} entry={entry} isAlone={entryCount === 1} />
-      ))}
-      {left > 0 && (
-        <li>
-          {loadMore ? (
-            <button type="button" class="plain" onClick={loadMore}>
-              {countText(left)} more…
-            </button>
-          ) : (
-            <span class="quiet">{countText(left)} more. Search for a name to find others.</span>
-          )}
-        </li>
-      )}
-    </ul>
+  };
+  // The top folder marks the whole tree as old.
+  return above !== undefined && level.value !== undefined ? (
+    list(level.value)
+  ) : (
+    <Loaded from={level}>{list}</Loaded>
   );
-}
-
-function useLevel({ prefix, order, contains = "", changes, onLoaded }: FolderProps) {
-  const [level, setLevel] = useState<KeyList>();
-  const [error, setError] = useState<Error>();
-  const shownEntries = level?.entries.length ?? 0;
-  const options = { order, contains, isFlat: contains !== "" };
-  const take = async (loading: Promise<KeyList>, signal?: AbortSignal): Promise<void> => {
-    try {
-      const next = await loading;
-      if (signal?.aborted) return;
-      setLevel(next);
-      setError(undefined);
-      onLoaded?.(next);
-    } catch (failure) {
-      if (signal?.aborted) return;
-      setError(failure as Error);
-      onLoaded?.(undefined);
-    }
-  };
-  const begin = (limit: number, signal?: AbortSignal): Promise<void> =>
-    take(listKeys({ ...options, prefix, limit: Math.min(listedMax, limit) }, signal), signal);
-  useEffect(() => {
-    const stopped = new AbortController();
-    void begin(Math.max(pageEntries, shownEntries), stopped.signal);
-    return () => stopped.abort();
-  }, [shownKey(prefix), order, contains, changes]);
-  /** Names continue after the last one. The other orders can change meanwhile, so they begin again. */
-  const goOn = async ({ entries, entryCount, total }: KeyList): Promise<KeyList> => {
-    const from = afterEntry(entries.at(-1)!);
-    const next = await listKeys({ ...options, prefix, from, limit: pageEntries });
-    return { entries: [...entries, ...next.entries], entryCount, total };
-  };
-  const isWhole = order !== "name" && shownEntries >= listedMax;
-  const loadMore = (): void =>
-    void (order === "name" && level ? take(goOn(level)) : begin(shownEntries + pageEntries));
-  return { level, error, loadMore: isWhole ? undefined : loadMore };
 }
 
 interface EntryProps extends FolderProps {
@@ -126,8 +97,8 @@ function Entry({ entry, isAlone, ...props }: EntryProps) {
           onClick={() => onSelect(key)}
         >
           <span class="name">{name}</span>
-          {details}
         </button>
+        {details}
       </li>
     );
   return (
@@ -141,8 +112,8 @@ function Entry({ entry, isAlone, ...props }: EntryProps) {
         onClick={() => setOpen(!isOpen)}
       >
         <span class="name">{name}</span>
-        {details}
       </button>
+      {details}
       {isOpen && <Folder {...props} prefix={key} above={key} onLoaded={undefined} />}
     </li>
   );

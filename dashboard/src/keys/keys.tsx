@@ -1,29 +1,38 @@
 import { useEffect, useState } from "preact/hooks";
 import { bytesText } from "../../../src/base/text/quantities.js";
 import { shownKey, utf8 } from "../api/bytes.js";
+import { useRights } from "../api/rights.js";
+import { holdUserData } from "../api/session.js";
 import { keysText } from "../numbers.js";
 import { Choice } from "../parts/choice.js";
 import { Page } from "../parts/page.js";
 import { Empty, Notice } from "../parts/states.js";
 import type { PanelProps } from "../shell/panel-props";
+import { DeletePrefix } from "./delete-prefix.js";
 import { setNewKey, useDrafts } from "./drafts.js";
 import { ExactKey } from "./exact-key.js";
 import { Exchange } from "./exchange.js";
 import { goTo, useKeyInAddress } from "./key-address.js";
-import type { KeyList, KeyOrder } from "./key-list.js";
-import { KeySearch, type Search } from "./key-search.js";
+import type { KeyList } from "./key-list.js";
+import { allKeys, KeySearch, maySearch, type Search } from "./key-search.js";
 import { Folder, type FolderProps, onTreeKey } from "./key-tree.js";
 import { KeyView } from "./key-view.js";
+import { mayWriteSome } from "./may-write.js";
 import { NewKey } from "./new-key.js";
 import { ReadableKeys } from "./readable-keys.js";
+import { useSettled } from "./settled.js";
 
 const orders = { name: "Name", size: "Size", change: "Last change" } as const;
-/** The pause after a keystroke that counts as the end of typing. */
-const typingPauseMs = 150;
 
 /** The search survives a visit to other pages. */
-let lastSearch: Search = { kind: "prefix", text: "" };
+let lastSearch = allKeys;
 let lastOrder: keyof typeof orders = "name";
+holdUserData({
+  forget() {
+    lastSearch = allKeys;
+    lastOrder = "name";
+  },
+});
 
 /** The tree of keys, and the one that the address names. */
 export function Keys({ readOnly }: PanelProps) {
@@ -31,8 +40,9 @@ export function Keys({ readOnly }: PanelProps) {
   /** The tree is loaded again after a change. */
   const [changes, setChanges] = useState(0);
   const { newKey } = useDrafts();
+  const mayAdd = mayWriteSome(useRights()) && !readOnly;
   const [isFormOpen, setFormOpen] = useState(newKey !== undefined);
-  const isAdding = isFormOpen && newKey !== undefined && !readOnly;
+  const isAdding = isFormOpen && newKey !== undefined && mayAdd;
   const add = (): void => {
     if (newKey === undefined) setNewKey({ key: folderOf(selected), value: "" });
     setFormOpen(true);
@@ -45,7 +55,7 @@ export function Keys({ readOnly }: PanelProps) {
     setChanges((old) => old + 1);
     goTo("keys", next);
   };
-  const actions = !readOnly && (
+  const actions = mayAdd && (
     <button type="button" disabled={isAdding} onClick={add}>
       New key…
     </button>
@@ -53,7 +63,7 @@ export function Keys({ readOnly }: PanelProps) {
   return (
     <Page title="Keys" actions={actions}>
       <div class={`browser ${selected || isAdding ? "has-key" : ""}`}>
-        <Browser {...{ selected, changes, readOnly }} onChanged={() => changed(selected)} />
+        <Browser {...{ selected, changes, readOnly }} onChanged={() => setChanges((old) => old + 1)} />
         <div class="chosen">
           <button type="button" class="plain back" onClick={goBack}>
             ‹ All keys
@@ -83,42 +93,62 @@ interface BrowserProps {
 
 /** The search field with the tree, or with what was found. */
 function Browser({ selected, changes, readOnly, onChanged }: BrowserProps) {
-  const [search, setSearch] = useState(lastSearch);
-  const [order, setOrder] = useState<KeyOrder & keyof typeof orders>(lastOrder);
-  const [found, setFound] = useState<KeyList>();
+  const [typed, setTyped] = useState(lastSearch);
+  const [order, setOrder] = useState(lastOrder);
   useEffect(() => {
-    lastSearch = search;
+    lastSearch = typed;
     lastOrder = order;
-  }, [search, order]);
-  const { kind, text } = useSettled(search, typingPauseMs);
-  const prefix = utf8(kind === "prefix" ? text : "");
+  }, [typed, order]);
+  const settled = useSettled(typed);
+  const search = settled.text === "" ? allKeys : settled;
+  const rights = useRights();
   const onSelect = (key: Uint8Array): void => goTo("keys", key);
+  const isAllowed = maySearch(rights, search);
   return (
     // biome-ignore lint/a11y/noStaticElementInteractions: the keys move the focus between the buttons inside.
     <div class="card tree-card" onKeyDown={onTreeKey}>
-      <KeySearch search={search} onChange={setSearch} />
+      <KeySearch search={typed} onChange={setTyped} />
       <Unsaved onSelect={onSelect} />
-      {kind === "exact" && text !== "" ? (
-        <ExactKey name={text} {...{ changes, onSelect }} />
-      ) : (
-        <>
-          <div class="row">
-            <output class="quiet rest">
-              {found && `${keysText(found.total.keys)}, ${bytesText(found.total.bytes)}`}
-            </output>
-            <Choice label="Order" options={orders} value={order} onChange={setOrder} />
-          </div>
-          <Folder
-            key={`${kind} ${text}`}
-            {...{ prefix, order, selected, changes, onSelect }}
-            contains={kind === "contains" ? text : ""}
-            denied={<ReadableKeys onChoose={setSearch} />}
-            onLoaded={setFound}
-          />
-        </>
+      {!isAllowed && <ReadableKeys onChoose={setTyped} />}
+      {isAllowed && (
+        <Found
+          key={`${search.kind} ${search.text}`}
+          {...{ search, order, selected, changes, onSelect }}
+          onOrder={setOrder}
+        />
       )}
-      <Exchange prefix={prefix} readOnly={readOnly} onImported={onChanged} />
+      {isAllowed && !readOnly && search.kind === "prefix" && search.text !== "" && (
+        <DeletePrefix key={search.text} prefix={utf8(search.text)} onChanged={onChanged} />
+      )}
+      <Exchange search={isAllowed ? search : undefined} readOnly={readOnly} onImported={onChanged} />
     </div>
+  );
+}
+
+interface FoundProps extends Pick<FolderProps, "selected" | "changes" | "onSelect"> {
+  readonly search: Search;
+  readonly order: keyof typeof orders;
+  readonly onOrder: (order: keyof typeof orders) => void;
+}
+
+function Found({ search: { kind, text }, onOrder, ...props }: FoundProps) {
+  const [found, setFound] = useState<KeyList>();
+  if (kind === "exact") return <ExactKey name={text} {...props} />;
+  return (
+    <>
+      <div class="row">
+        <output class="quiet rest">
+          {found && `${keysText(found.total.keys)}, ${bytesText(found.total.bytes)}`}
+        </output>
+        <Choice label="Order" options={orders} value={props.order} onChange={onOrder} />
+      </div>
+      <Folder
+        {...props}
+        prefix={utf8(kind === "prefix" ? text : "")}
+        contains={kind === "contains" ? text : ""}
+        onLoaded={setFound}
+      />
+    </>
   );
 }
 
@@ -142,14 +172,4 @@ function Unsaved({ onSelect }: Pick<FolderProps, "onSelect">) {
 function folderOf(key: Uint8Array | undefined): string {
   const name = key === undefined ? "" : shownKey(key);
   return name.slice(0, name.lastIndexOf("/") + 1);
-}
-
-/** Follows a value that somebody types, after a pause of `pauseMs`. */
-function useSettled<Value>(value: Value, pauseMs: number): Value {
-  const [settled, setSettled] = useState(value);
-  useEffect(() => {
-    const timer = setTimeout(() => setSettled(value), pauseMs);
-    return () => clearTimeout(timer);
-  }, [value, pauseMs]);
-  return settled;
 }

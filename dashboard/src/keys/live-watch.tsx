@@ -1,25 +1,21 @@
 import { useEffect, useRef, useState } from "preact/hooks";
-import { prefixEnd, shownKey, toBase64, utf8 } from "../api/bytes.js";
-import { Code, GatewayError, hasNewToken, stream } from "../api/gateway.js";
-import { type Pair, pairOf } from "../api/store.js";
+import { pause } from "../../../src/base/timers.js";
+import { Event_EventType } from "../../../src/gen/kv.js";
+import { shownKey } from "../api/bytes.js";
+import { Code, GatewayError, hasNewToken, rpcStream } from "../api/gateway.js";
+import { useRights } from "../api/rights.js";
+import { type Pair, toPair } from "../api/store.js";
 import { clockText } from "../numbers.js";
 import { Page } from "../parts/page.js";
 import { Badge, Empty, Notice } from "../parts/states.js";
 import { type Column, Table } from "../parts/table.js";
 import { addressOf } from "./key-address.js";
+import { allKeys, maySearch, type Search, spanOf } from "./key-search.js";
+import { ReadableKeys } from "./readable-keys.js";
 import { preview } from "./value-editor.js";
 
 const shownEvents = 200;
 const retryMs = 2_000;
-
-interface WatchAnswer {
-  readonly header: { readonly revision: string };
-  readonly canceled?: boolean;
-  readonly cancel_reason?: string;
-  /** The first revision that is left, if the store was compacted. */
-  readonly compact_revision?: string;
-  readonly events?: readonly { readonly type?: "DELETE"; readonly kv: Parameters<typeof pairOf>[0] }[];
-}
 
 interface Event {
   readonly isDeletion: boolean;
@@ -30,7 +26,8 @@ interface Event {
 
 /** Shows changes as they happen, the newest first. */
 export function LiveWatch() {
-  const [prefix, setPrefix] = useState("");
+  const [search, setSearch] = useState(allKeys);
+  const isAllowed = maySearch(useRights(), search);
   const [events, setEvents] = useState<readonly Event[]>([]);
   const [problem, setProblem] = useState<string>();
   const [isPaused, setPaused] = useState(false);
@@ -40,14 +37,15 @@ export function LiveWatch() {
     setEvents([]);
     setPaused(false);
     setProblem(undefined);
-    void follow(utf8(prefix), {
+    if (!isAllowed) return undefined;
+    void follow(search, {
       signal: stopped.signal,
       onProblem: setProblem,
       onEvents: (fresh) => setEvents((old) => [...fresh.toReversed(), ...old].slice(0, shownEvents)),
     });
     return () => stopped.abort();
-  }, [prefix]);
-  const pause = (): void => {
+  }, [search, isAllowed]);
+  const togglePause = (): void => {
     paused.current = events;
     setPaused(!isPaused);
   };
@@ -57,7 +55,7 @@ export function LiveWatch() {
       title="Watch"
       about="Changes of keys as they happen, the newest first."
       actions={
-        <button type="button" aria-pressed={isPaused} disabled={events.length === 0} onClick={pause}>
+        <button type="button" aria-pressed={isPaused} disabled={events.length === 0} onClick={togglePause}>
           Pause
         </button>
       }
@@ -66,11 +64,12 @@ export function LiveWatch() {
         type="search"
         placeholder="Keys that begin with…"
         aria-label="Prefix"
-        value={prefix}
-        onInput={({ currentTarget }) => setPrefix(currentTarget.value)}
+        value={search.text}
+        onInput={({ currentTarget }) => setSearch({ kind: "prefix", text: currentTarget.value })}
       />
       {problem && <Notice kind="bad">{problem}</Notice>}
-      <section class="card" aria-label="Changes">
+      {!isAllowed && <ReadableKeys onChoose={setSearch} />}
+      <section class="card" aria-label="Changes" hidden={!isAllowed}>
         {shown.length === 0 ? (
           <Empty title="No changes yet">Changes appear here as they happen.</Empty>
         ) : (
@@ -105,35 +104,40 @@ interface Follower {
 }
 
 /** Continues after a lost connection where it was, until `signal` is aborted or the member refuses the watch. */
-async function follow(prefix: Uint8Array, { signal, onEvents, onProblem }: Follower): Promise<void> {
-  const key = toBase64(prefix.length === 0 ? Uint8Array.of(0) : prefix);
-  const range_end = toBase64(prefixEnd(prefix));
-  /** The first revision that is still to come; undefined before the first answer. */
-  let start_revision: string | undefined;
+async function follow(search: Search, { signal, onEvents, onProblem }: Follower): Promise<void> {
+  /** The first revision that is still to come; 0 before the first answer. */
+  let startRevision = 0n;
   while (!signal.aborted) {
     try {
-      const request = { create_request: { key, range_end, start_revision } };
-      for await (const answer of stream<WatchAnswer>("watch", request, { signal })) {
-        const { header, events = [], compact_revision, canceled, cancel_reason = "refused" } = answer;
-        if (compact_revision !== undefined) start_revision = compact_revision;
+      const requestUnion = { $case: "createRequest", value: { ...spanOf(search), startRevision } } as const;
+      for await (const answer of rpcStream("watch", { requestUnion }, { signal })) {
+        const { header, events, compactRevision, canceled, cancelReason } = answer;
+        if (compactRevision > 0n) {
+          startRevision = compactRevision;
+          throw new GatewayError("some changes were compacted before they could be shown", Code.Unavailable);
+        }
         if (canceled)
-          throw new GatewayError(cancel_reason, compact_revision === undefined ? Code.PermissionDenied : 0);
+          throw new GatewayError(cancelReason || "the member has ended the watch", Code.PermissionDenied);
         onProblem(undefined);
         const atMs = Date.now();
-        onEvents(events.map(({ type, kv }) => ({ isDeletion: type === "DELETE", pair: pairOf(kv), atMs })));
-        const newest = events.at(-1)?.kv.mod_revision;
-        if (newest !== undefined || start_revision === undefined)
-          start_revision = String(BigInt(newest ?? header.revision) + 1n);
+        onEvents(
+          events.map(({ type, kv }) => ({
+            isDeletion: type === Event_EventType.DELETE,
+            pair: toPair(kv!),
+            atMs,
+          })),
+        );
+        const newest = events.at(-1)?.kv?.modRevision;
+        if (newest !== undefined || startRevision === 0n) startRevision = (newest ?? header!.revision) + 1n;
       }
       onProblem("The member has closed the connection.");
     } catch (error) {
       if (signal.aborted) return;
       if (!(await hasNewToken(error).catch(() => false))) {
         onProblem((error as Error).message);
-        const isFinal = error instanceof GatewayError && error.code !== 0 && error.code !== Code.Unavailable;
-        if (isFinal) return;
+        if (error instanceof GatewayError && !error.isTemporary) return;
       }
     }
-    await new Promise((resolve) => setTimeout(resolve, retryMs));
+    await pause(retryMs, signal);
   }
 }

@@ -1,8 +1,8 @@
-import { useState } from "preact/hooks";
+import { useEffect, useRef } from "preact/hooks";
 import { utf8 } from "../api/bytes.js";
 import { putIfSame } from "../api/store.js";
+import { ActionButton, ActionStatus, Form, useAction } from "../parts/action.js";
 import { Card } from "../parts/page.js";
-import { Notice } from "../parts/states.js";
 import { type NewKeyDraft, setNewKey } from "./drafts.js";
 
 interface NewKeyProps {
@@ -12,28 +12,22 @@ interface NewKeyProps {
 
 /** Adds a key, but never overwrites one. */
 export function NewKey({ draft, onAdded }: NewKeyProps) {
-  const [problem, setProblem] = useState<string>();
-  const submit = async (event: SubmitEvent): Promise<void> => {
-    event.preventDefault();
+  const name = useRef<HTMLInputElement>(null);
+  useEffect(() => name.current?.focus(), []);
+  const add = useAction(async () => {
     const key = utf8(draft.key);
-    try {
-      if (!(await putIfSame(key, utf8(draft.value), "0"))) {
-        setProblem("There is such a key already.");
-        return;
-      }
-      setNewKey(undefined);
-      onAdded(key);
-    } catch (error) {
-      setProblem((error as Error).message);
-    }
-  };
+    if (!(await putIfSame(key, utf8(draft.value), "0"))) throw new Error("There is such a key already.");
+    setNewKey(undefined);
+    onAdded(key);
+  });
   return (
     <Card title="New key">
-      <form class="form" onSubmit={submit}>
+      <Form action={add}>
         <label class="field">
           Key
           <input
             required
+            ref={name}
             autocapitalize="none"
             spellcheck={false}
             value={draft.key}
@@ -49,16 +43,16 @@ export function NewKey({ draft, onAdded }: NewKeyProps) {
             onInput={({ currentTarget }) => setNewKey({ ...draft, value: currentTarget.value })}
           />
         </label>
-        {problem && <Notice kind="bad">{problem}</Notice>}
+        <ActionStatus action={add} />
         <div class="row">
-          <button type="submit" class="primary">
+          <ActionButton action={add} type="submit" class="primary">
             Add
-          </button>
+          </ActionButton>
           <button type="button" onClick={() => setNewKey(undefined)}>
             Cancel
           </button>
         </div>
-      </form>
+      </Form>
     </Card>
   );
 }

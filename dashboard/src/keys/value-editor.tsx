@@ -1,6 +1,7 @@
 import { useMemo, useState } from "preact/hooks";
-import { readableText, shownKey } from "../api/bytes.js";
-import { type Pair, putIfSame } from "../api/store.js";
+import { readableText, sameBytes, shownKey } from "../api/bytes.js";
+import { get, type Pair, putIfSame } from "../api/store.js";
+import { ActionButton, ActionStatus, useAction } from "../parts/action.js";
 import { Notice } from "../parts/states.js";
 import { Changes } from "./changes.js";
 import { CodeField } from "./code-field.js";
@@ -100,25 +101,25 @@ function FormEditor({ pair, draft, readOnly, onSaved, form, shown }: FormEditorP
       setProblem((error as Error).message);
     }
   };
-  const save = async (): Promise<void> => {
-    try {
-      if (await putIfSame(pair.key, fromForm(draft?.text ?? "", form, pair.value), pair.modRevision)) {
-        end();
-        onSaved();
-      } else
-        setProblem(
+  const save = useAction(async () => {
+    const value = fromForm(draft?.text ?? "", form, pair.value);
+    if (!(await putIfSame(pair.key, value, pair.modRevision))) {
+      // An earlier attempt, whose answer was lost, may have saved it.
+      const stored = await get(pair.key);
+      if (stored === undefined || !sameBytes(stored.value, value))
+        throw new Error(
           "Somebody else has changed this key meanwhile. Copy your text, and discard it to see the new value.",
         );
-    } catch (error) {
-      setProblem((error as Error).message);
     }
-  };
+    end();
+    onSaved();
+  });
   const buttons = isReviewing ? (
     <>
-      <button type="button" class="primary" onClick={save}>
+      <ActionButton action={save} class="primary">
         Save
-      </button>
-      <button type="button" onClick={() => setReviewing(false)}>
+      </ActionButton>
+      <button type="button" disabled={save.isRunning} onClick={() => setReviewing(false)}>
         Keep editing
       </button>
     </>
@@ -149,10 +150,11 @@ function FormEditor({ pair, draft, readOnly, onSaved, form, shown }: FormEditorP
         </Notice>
       )}
       {problem && <Notice kind="bad">{problem}</Notice>}
+      {isReviewing && <ActionStatus action={save} />}
       {draft !== undefined && (
         <div class="row">
           {buttons}
-          <button type="button" onClick={end}>
+          <button type="button" disabled={save.isRunning} onClick={end}>
             Discard
           </button>
         </div>

@@ -1,7 +1,8 @@
 /** Shows who changed a key, from the audit logs of all members. */
 import { useState } from "preact/hooks";
-import { usePolled } from "../api/polled.js";
-import { Empty, Loaded, Notice } from "../parts/states.js";
+import { neverMs, usePolled } from "../api/polled.js";
+import { ActionButton, ActionStatus, useAction } from "../parts/action.js";
+import { Empty, Loaded } from "../parts/states.js";
 import { type Column, Table } from "../parts/table.js";
 import {
   type AuditQuery,
@@ -12,9 +13,6 @@ import {
   searchAudit,
   whoText,
 } from "../users/audit-data.js";
-
-/** The past does not change, and a search reads a part of a long file. */
-const neverMs = 2 ** 31 - 1;
 
 interface WhoChangedProps {
   readonly keyBytes: Uint8Array;
@@ -63,32 +61,24 @@ const revision: Column<FoundCall> = { title: "Revision", isNumber: true, cell: (
 
 /** The calls that match, with a button for older ones. */
 export function AuditList({ query }: { readonly query: AuditQuery }) {
-  const [older, setOlder] = useState<AuditResults>();
   const first = usePolled((signal) => searchAudit(query, undefined, signal), neverMs);
-  const [isSearching, setSearching] = useState(false);
-  const [problem, setProblem] = useState<string>();
-  const goOn = async (found: AuditResults): Promise<void> => {
-    setSearching(true);
-    try {
-      setOlder(await searchAudit(query, found, new AbortController().signal));
-      setProblem(undefined);
-    } catch (error) {
-      setProblem((error as Error).message);
-    }
-    setSearching(false);
-  };
+  /** The results with older calls, and the first answer that they continue. */
+  const [older, setOlder] = useState<{ readonly after: unknown; readonly results: AuditResults }>();
+  const results = older !== undefined && older.after === first.value ? older.results : first.value;
+  const searchOlder = useAction(async ({ signal }) =>
+    setOlder({ after: first.value, results: await searchAudit(query, results, signal) }),
+  );
   return (
-    <Loaded from={first}>
-      {(newest) => {
-        const found = older ?? newest;
+    <Loaded from={{ ...first, value: results }}>
+      {(found) => {
         if (!found.hasLog)
           return (
             <Empty title="No audit log">
-              {found.notes.join(". ")}. Start the members with <code>--audit-log FILE</code>, and it says who
+              {found.notes.join(" ")} Start the members with <code>--audit-log FILE</code>, and it says who
               changed what from then on.
             </Empty>
           );
-        const hasMore = Object.keys(found.next).length > 0;
+        const hasMore = found.next.size > 0;
         const columns =
           query.keys?.end.length === 0
             ? [when, who, what, from, revision]
@@ -96,21 +86,12 @@ export function AuditList({ query }: { readonly query: AuditQuery }) {
         return (
           <>
             {found.calls.length > 0 && (
-              <Table
-                label="Calls"
-                columns={columns}
-                rows={found.calls}
-                keyOf={({ time, member, call }) => `${time} ${member} ${call}`}
-              />
+              <Table label="Calls" columns={columns} rows={found.calls} keyOf={({ id }) => id} />
             )}
             {found.calls.length === 0 && <Empty title={hasMore ? "Nothing found yet" : "Nothing found"} />}
-            {problem && <Notice kind="bad">{problem}</Notice>}
-            {hasMore && (
-              <button type="button" disabled={isSearching} onClick={() => goOn(found)}>
-                {isSearching ? "Searching…" : "Search older calls"}
-              </button>
-            )}
-            {found.notes.length > 0 && <p class="quiet">{found.notes.join(". ")}.</p>}
+            <ActionStatus action={searchOlder} />
+            {hasMore && <ActionButton action={searchOlder}>Search older calls</ActionButton>}
+            {found.notes.length > 0 && <p class="quiet">{found.notes.join(" ")}</p>}
           </>
         );
       }}

@@ -1,9 +1,11 @@
 /** The pages of the dashboard, in their order. */
 
 import type { ComponentType } from "preact";
+import { Clients } from "../clients/clients.js";
 import { LeaseList } from "../coordination/lease-list.js";
 import { LockList } from "../coordination/lock-list.js";
 import { Services } from "../coordination/services.js";
+import { HistoryPage } from "../history/history.js";
 import { Keys } from "../keys/keys.js";
 import { LiveWatch } from "../keys/live-watch.js";
 import { Members } from "../members/members.js";
@@ -40,6 +42,7 @@ export const groups: readonly Group[] = [
     panels: [
       { id: "cluster", title: "Overview", letter: "c", icon: "pulse", isInBar: true, Content: Overview },
       { id: "members", title: "Members", letter: "m", icon: "members", Content: Members },
+      { id: "clients", title: "Clients", letter: "i", icon: "plug", Content: Clients },
       { id: "slow", title: "Slow requests", letter: "t", icon: "slow", Content: Slow },
       {
         id: "operations",
@@ -56,6 +59,7 @@ export const groups: readonly Group[] = [
     panels: [
       { id: "keys", title: "Keys", letter: "k", icon: "key", isInBar: true, Content: Keys },
       { id: "watch", title: "Watch", letter: "w", icon: "eye", isInBar: true, Content: LiveWatch },
+      { id: "history", title: "History", letter: "h", icon: "history", Content: HistoryPage },
       { id: "space", title: "Space", letter: "s", icon: "space", Content: SpaceView },
     ],
   },

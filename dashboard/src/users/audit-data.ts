@@ -1,9 +1,10 @@
 /** The audit logs of all members as one list. Each member searches its own. */
+
+import { emptyBytes } from "../../../src/base/bytes.js";
 import type { AuditLine, KeysText, KeyText } from "../../../src/extensions/audit/line.js";
-import { toBase64 } from "../api/bytes.js";
-import { loadCluster } from "../api/cluster.js";
-import { Code, call, GatewayError } from "../api/gateway.js";
-import { nameOf } from "../members/member-text.js";
+import type { AuditSearchResponse } from "../../../src/gen/quorate.js";
+import { rpc } from "../api/gateway.js";
+import { askMembers } from "../clients/ask-members.js";
 
 export interface AuditQuery {
   /** The keys to search for. Undefined matches all calls, with or without keys. */
@@ -12,104 +13,75 @@ export interface AuditQuery {
   readonly user: string;
   /** Includes refused calls, and reads if they are logged. */
   readonly all: boolean;
+  /** The lines that each member gives at once. */
+  readonly pageLines?: number;
 }
 
 export interface FoundCall extends AuditLine {
   /** The member that served the call. */
   readonly member: string;
+  /** Tells the calls of one search apart. */
+  readonly id: string;
 }
 
 export interface AuditResults {
   /** The newest first. */
   readonly calls: readonly FoundCall[];
   /** The position at which each member continues. Members that have searched their whole log are left out. */
-  readonly next: Readonly<Record<string, string>>;
+  readonly next: ReadonlyMap<bigint, string>;
   /** Caveats to show with the results. */
   readonly notes: readonly string[];
   /** False: no member that answers has an audit log. */
   readonly hasLog: boolean;
 }
 
-interface JsonAuditPage {
-  readonly has_log?: boolean;
-  readonly lines?: readonly string[];
-  readonly next?: string;
-  readonly missing?: string;
-  readonly unclear?: string;
-}
-
-/** Lines from each member at once. */
-const pageLines = 50;
-
-/** `before`: what was found until now. Errors: GatewayError if this user may not see the log, or no member answers. */
+/** `before`: what was found until now. Errors: GatewayError if no member answers. */
 export async function searchAudit(
-  { keys, user, all }: AuditQuery,
+  { keys, user, all, pageLines = 50 }: AuditQuery,
   before: AuditResults | undefined,
   signal: AbortSignal,
 ): Promise<AuditResults> {
-  const { members } = await loadCluster(signal);
   const request = {
-    key: keys && toBase64(keys.key),
-    range_end: keys && toBase64(keys.end),
+    key: keys?.key ?? emptyBytes,
+    rangeEnd: keys?.end ?? emptyBytes,
     user,
     all,
-    limit: pageLines,
+    limit: BigInt(pageLines),
   };
-  const notes: string[] = [...(before?.notes ?? [])];
-  const next: Record<string, string> = {};
-  let hasLog = before?.hasLog ?? false;
-  const found = await Promise.all(
-    members
-      .filter(({ id }) => before === undefined || before.next[id] !== undefined)
-      .map(async (member): Promise<readonly FoundCall[]> => {
-        const name = nameOf(member);
-        const answer = await searchMember(
-          member.urls[0],
-          { ...request, from: before?.next[member.id] },
-          signal,
-        );
-        if (typeof answer === "string") notes.push(`${name}: ${answer}`);
-        else if (answer.has_log) {
-          hasLog = true;
-          if (answer.next) next[member.id] = answer.next;
-          notes.push(...notesOf(name, answer));
-        } else notes.push(`${name} keeps no audit log`);
-        const lines = typeof answer === "string" ? [] : (answer.lines ?? []);
-        return lines.map((line) => ({ ...(JSON.parse(line) as AuditLine), member: name }));
-      }),
-  );
-  const calls = [...(before?.calls ?? []), ...found.flat()];
+  const { answers, failures } = await askMembers(signal, async (options, { id }) => {
+    const from = before === undefined ? "" : before.next.get(id);
+    return from === undefined ? undefined : rpc("audit/search", { ...request, from }, options);
+  });
+  const calls = [...(before?.calls ?? [])];
+  // A member that has failed continues where it was.
+  const next = new Map(before?.next);
+  const notes = [
+    ...(before?.notes ?? []),
+    ...failures.map(({ member, error }) => `${member.name}: ${error.message}`),
+  ];
+  for (const { member, answer } of answers) {
+    if (answer === undefined) continue;
+    if (answer.next === "") next.delete(member.id);
+    else next.set(member.id, answer.next);
+    notes.push(...notesOf(member.name, answer));
+    for (const line of answer.lines)
+      calls.push({ ...(JSON.parse(line) as AuditLine), member: member.name, id: String(calls.length) });
+  }
   return {
     calls: calls.sort((a, b) => (a.time < b.time ? 1 : -1)),
     next,
     notes: [...new Set(notes)],
-    hasLog,
+    hasLog: before?.hasLog || answers.some(({ answer }) => answer?.hasLog),
   };
 }
 
-/** Returns the reason as text if this member does not answer. */
-async function searchMember(
-  endpoint: string | undefined,
-  request: object,
-  signal: AbortSignal,
-): Promise<JsonAuditPage | string> {
-  if (endpoint === undefined) return "it has not started yet";
-  try {
-    return await call<JsonAuditPage>("audit/search", request, { endpoint, signal });
-  } catch (error) {
-    if (!(error instanceof GatewayError)) throw error;
-    if (error.code === Code.PermissionDenied)
-      throw new GatewayError("Only users with the role root may read the audit log", error.code);
-    return error.message;
-  }
-}
-
-function notesOf(name: string, { missing = "0", unclear = "0" }: JsonAuditPage): readonly string[] {
+function notesOf(name: string, { hasLog, missing, unclear }: AuditSearchResponse): readonly string[] {
+  if (!hasLog) return [`${name} keeps no audit log.`];
   return [
-    ...(missing === "0" ? [] : [`${name} has lost ${missing} lines, because its disk was too slow or full`]),
-    ...(unclear === "0"
+    ...(missing === 0n ? [] : [`${name} has lost ${missing} lines, because its disk was too slow or full.`]),
+    ...(unclear === 0n
       ? []
-      : [`${unclear} calls to ${name} may be about this key, but the log does not name all their keys`]),
+      : [`${unclear} calls to ${name} may be about this key, but the log does not name all their keys.`]),
   ];
 }
 

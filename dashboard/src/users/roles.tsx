@@ -1,6 +1,7 @@
 /** Roles and their permissions. */
 import { useState } from "preact/hooks";
-import { call } from "../api/gateway.js";
+import { Permission_Type } from "../../../src/gen/auth.js";
+import { rpc } from "../api/gateway.js";
 import { Choice } from "../parts/choice.js";
 import { AskFirst, Question } from "../parts/dialog.js";
 import { DialogButton } from "../parts/dialog-button.js";
@@ -11,9 +12,9 @@ import {
   type Access,
   keysText,
   type Permission,
-  permissionFor,
-  permissionJson,
   type Role,
+  rangeFor,
+  root,
   type User,
   type Users as UsersData,
 } from "./users-data.js";
@@ -40,8 +41,8 @@ export function RoleCard({ data, readOnly, onChanged }: UsersCardProps) {
   );
   const actions = (role: Role) => (
     <div class="actions">
-      <Grant {...{ role, onChanged }} />
-      <Delete {...{ role, onChanged }} holders={holders(role)} />
+      {role.name !== root && <Grant {...{ role, onChanged }} />}
+      {(role.name !== root || !data.isEnabled) && <Delete {...{ role, onChanged }} holders={holders(role)} />}
     </div>
   );
   return (
@@ -56,7 +57,7 @@ export function RoleCard({ data, readOnly, onChanged }: UsersCardProps) {
             { title: "Role", sortBy: ({ name }) => name, cell: ({ name }) => name },
             {
               title: "What it allows",
-              cell: (role) => (role.name === "root" ? "everything" : permissions(role)),
+              cell: (role) => (role.name === root ? "everything" : permissions(role)),
             },
             ...(readOnly ? [] : [{ title: "", cell: actions }]),
           ]}
@@ -83,7 +84,7 @@ function NewRoleForm({ onChanged, onClose }: ChangedProps & { readonly onClose: 
       isHarmless
       isBlocked={name === ""}
       run={async () => {
-        await call("auth/role/add", { name });
+        await rpc("auth/role/add", { name });
         onChanged();
       }}
       onClose={onClose}
@@ -118,8 +119,9 @@ function GrantForm({ role, onChanged, onClose }: RoleProps & { readonly onClose:
       isHarmless
       isBlocked={key === "" && !isPrefix}
       run={async () => {
-        const perm = permissionJson(permissionFor(access, key, isPrefix));
-        await call("auth/role/grant", { name: role.name, perm });
+        const range = rangeFor(key, isPrefix);
+        const perm = { permType: Permission_Type[access], key: range.key, rangeEnd: range.end };
+        await rpc("auth/role/grant", { name: role.name, perm });
         onChanged();
       }}
       onClose={onClose}
@@ -154,8 +156,8 @@ function Revoke({ role, permission, holders, onChanged }: LossProps & { readonly
       safe="Keep the permission"
       action="Revoke"
       run={() => {
-        const { key, range_end } = permissionJson(permission);
-        return call("auth/role/revoke", { role: role.name, key, range_end }).then(onChanged);
+        const { key, end: rangeEnd } = permission;
+        return rpc("auth/role/revoke", { role: role.name, key, rangeEnd }).then(onChanged);
       }}
     >
       <p>
@@ -173,7 +175,7 @@ function Delete({ role, holders, onChanged }: LossProps) {
       title={`Delete the role ${role.name}?`}
       safe="Keep the role"
       action={`Delete ${role.name}`}
-      run={() => call("auth/role/delete", { role: role.name }).then(onChanged)}
+      run={() => rpc("auth/role/delete", { role: role.name }).then(onChanged)}
     >
       <p>
         <Holders of={holders} /> lose at once what this role allows:{" "}

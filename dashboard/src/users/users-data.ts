@@ -1,7 +1,9 @@
 /** Users, roles and limits of the cluster. */
 
-import { fromBase64, prefixEnd, sameBytes, shownKey, toBase64, utf8 } from "../api/bytes.js";
-import { call } from "../api/gateway.js";
+import { Permission_Type } from "../../../src/gen/auth.js";
+import type { LimitUse, UsageLimit } from "../../../src/gen/quorate.js";
+import { prefixEnd, sameBytes, shownKey, utf8 } from "../api/bytes.js";
+import { rpc } from "../api/gateway.js";
 import { inBatches } from "../api/in-batches.js";
 
 export interface User {
@@ -30,47 +32,47 @@ export interface Users {
   readonly roles: readonly Role[];
 }
 
+/** The user that authentication needs, and the role that may do everything. */
+export const root = "root";
+
 /** Errors: GatewayError. */
 export async function loadUsers(signal: AbortSignal): Promise<Users> {
-  const [status, { users = [] }, { roles = [] }] = await Promise.all([
-    call<{ enabled?: boolean }>("auth/status", {}, { signal }),
-    call<{ users?: readonly string[] }>("auth/user/list", {}, { signal }),
-    call<{ roles?: readonly string[] }>("auth/role/list", {}, { signal }),
+  const [{ enabled }, { users }, { roles }] = await Promise.all([
+    rpc("auth/status", {}, { signal }),
+    rpc("auth/user/list", {}, { signal }),
+    rpc("auth/role/list", {}, { signal }),
   ]);
   return {
-    isEnabled: status.enabled ?? false,
-    users: await inBatches(users, async (name) => {
-      const answer = await call<{ roles?: readonly string[] }>("auth/user/get", { name }, { signal });
-      return { name, roles: answer.roles ?? [] };
-    }),
+    isEnabled: enabled,
+    users: await inBatches(users, async (name) => ({
+      name,
+      roles: (await rpc("auth/user/get", { name }, { signal })).roles,
+    })),
     roles: await inBatches(roles, (name) => loadRole(name, signal)),
   };
 }
 
-/** Errors: GatewayError. */
-export async function loadRole(role: string, signal: AbortSignal): Promise<Role> {
-  const { perm = [] } = await call<{
-    perm?: readonly { readonly permType?: Access; readonly key?: string; readonly range_end?: string }[];
-  }>("auth/role/get", { role }, { signal });
+async function loadRole(role: string, signal: AbortSignal): Promise<Role> {
+  const { perm } = await rpc("auth/role/get", { role }, { signal });
   return {
     name: role,
-    permissions: perm.map(({ permType = "READ", key, range_end }) => ({
-      access: permType,
-      key: fromBase64(key),
-      end: fromBase64(range_end),
+    permissions: perm.map(({ permType, key, rangeEnd }) => ({
+      access: Permission_Type[permType] as Access,
+      key,
+      end: rangeEnd,
     })),
   };
 }
 
 /** All keys with a prefix, or one key. */
-export function permissionFor(access: Access, text: string, isPrefix: boolean): Permission {
+export function rangeFor(text: string, isPrefix: boolean): Pick<Permission, "key" | "end"> {
   const key = utf8(text);
   // An empty key stands for the first one.
   const from = key.length === 0 ? Uint8Array.of(0) : key;
-  return { access, key: from, end: isPrefix ? prefixEnd(key) : new Uint8Array() };
+  return { key: from, end: isPrefix ? prefixEnd(key) : new Uint8Array() };
 }
 
-export function keysText({ key, end }: Permission): string {
+export function keysText({ key, end }: Pick<Permission, "key" | "end">): string {
   const isOpen = end.length === 1 && end[0] === 0;
   if (end.length === 0) return shownKey(key);
   if (isOpen && key.length <= 1 && (key[0] ?? 0) === 0) return "all keys";
@@ -78,61 +80,32 @@ export function keysText({ key, end }: Permission): string {
   return isOpen ? `from ${shownKey(key)} on` : `from ${shownKey(key)} to before ${shownKey(end)}`;
 }
 
-export function permissionJson({ access, key, end }: Permission) {
-  return { permType: access, key: toBase64(key), range_end: toBase64(end) };
-}
+export type LimitSubject = NonNullable<UsageLimit["subject"]>;
 
-/** A user, or a prefix in base64. */
-type LimitSubject = { readonly user: string } | { readonly prefix: string };
+/** The maxima of a limit. An undefined field means no limit. */
+export type Maxima = Omit<UsageLimit, "subject">;
 
-export interface Limit {
+export interface Limit extends Omit<LimitUse, "limit"> {
   readonly subject: LimitSubject;
   /** The name to display. */
   readonly name: string;
-  /** Undefined: no limit. */
-  readonly keysMax: number | undefined;
-  readonly bytesMax: number | undefined;
-  readonly requestsMax: number | undefined;
-  readonly keys: number;
-  readonly bytes: number;
+  readonly maxima: Maxima;
 }
 
-interface JsonLimit {
-  readonly user?: string;
-  readonly prefix?: string;
-  readonly keys?: string;
-  readonly bytes?: string;
-  readonly requests_per_second?: string;
+export function limitName({ $case, value }: LimitSubject): string {
+  return $case === "user" ? `user ${value}` : `${shownKey(value)}…`;
 }
 
 /** Errors: GatewayError. */
 export async function loadLimits(signal: AbortSignal): Promise<readonly Limit[]> {
-  const { limits = [] } = await call<{
-    limits?: readonly { readonly limit: JsonLimit; readonly keys?: string; readonly bytes?: string }[];
-  }>("limits/list", {}, { signal });
-  return limits.map(({ limit, keys = "0", bytes = "0" }) => ({
-    subject: limit.user === undefined ? { prefix: limit.prefix ?? "" } : { user: limit.user },
-    name: limit.user === undefined ? `${shownKey(fromBase64(limit.prefix))}…` : `user ${limit.user}`,
-    keysMax: numberOf(limit.keys),
-    bytesMax: numberOf(limit.bytes),
-    requestsMax: numberOf(limit.requests_per_second),
-    keys: Number(keys),
-    bytes: Number(bytes),
-  }));
-}
-
-function numberOf(text: string | undefined): number | undefined {
-  return text === undefined ? undefined : Number(text);
-}
-
-/** The maxima of a limit. An undefined field means no limit. */
-interface Maxima {
-  readonly keys?: number | undefined;
-  readonly bytes?: number | undefined;
-  readonly requests_per_second?: number | undefined;
+  const { limits } = await rpc("limits/list", {}, { signal });
+  return limits.map(({ limit, keys, bytes }) => {
+    const { subject, ...maxima } = limit!;
+    return { subject: subject!, name: limitName(subject!), maxima, keys, bytes };
+  });
 }
 
 /** Replaces the limit of a user or a prefix. One without numbers removes it. Errors: GatewayError. */
 export async function setLimit(subject: LimitSubject, maxima: Maxima): Promise<void> {
-  await call("limits/set", { ...subject, ...maxima });
+  await rpc("limits/set", { subject, ...maxima });
 }

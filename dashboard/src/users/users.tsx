@@ -1,24 +1,36 @@
 /** Users, what their roles allow, and the limits of what they use. */
 
-import { call, findSession } from "../api/gateway.js";
+import { rpc } from "../api/gateway.js";
 import { usePolled } from "../api/polled.js";
+import { useRights } from "../api/rights.js";
 import { AskFirst } from "../parts/dialog.js";
+import { DialogButton } from "../parts/dialog-button.js";
+import { NeedsRoot } from "../parts/not-allowed.js";
 import { Card, Page } from "../parts/page.js";
-import { Empty, Loaded, Notice } from "../parts/states.js";
+import { Empty, Loaded } from "../parts/states.js";
 import { Table } from "../parts/table.js";
 import type { PanelProps } from "../shell/panel-props";
+import { Authentication } from "./authentication.js";
 import { LimitCard } from "./limits.js";
-import type { UsersCardProps } from "./roles";
-import { RoleCard } from "./roles.js";
-import { ChangeRoles, NewUser, Password } from "./user-forms.js";
-import { loadUsers, type User } from "./users-data.js";
+import { PasswordForm } from "./password.js";
+import { RoleCard, type UsersCardProps } from "./roles.js";
+import { ChangeRoles, NewUser } from "./user-forms.js";
+import { keysText, loadUsers, root, type User } from "./users-data.js";
 
 const intervalMs = 10_000;
 
 export function Users({ readOnly }: PanelProps) {
-  const users = usePolled(loadUsers, intervalMs);
   return (
     <Page title="Users" about="Users log in. Their roles say which keys they may read and write.">
+      {useRights().isAdmin ? <AllUsers readOnly={readOnly} /> : <OwnPermissions />}
+    </Page>
+  );
+}
+
+function AllUsers({ readOnly }: PanelProps) {
+  const users = usePolled(loadUsers, intervalMs);
+  return (
+    <>
       <Loaded from={users}>
         {(data) => {
           const props = { data, readOnly, onChanged: users.refresh };
@@ -29,87 +41,71 @@ export function Users({ readOnly }: PanelProps) {
                 <UserCard {...props} />
                 <RoleCard {...props} />
               </div>
-              <LimitCard readOnly={readOnly} />
             </>
           );
         }}
       </Loaded>
-    </Page>
+      <LimitCard readOnly={readOnly} />
+    </>
   );
 }
 
-/** Says if users count at all. */
-function Authentication({ data: { isEnabled, users }, readOnly, onChanged }: UsersCardProps) {
-  const turn = async (path: string): Promise<void> => {
-    await call(path, {});
-    await findSession();
-    onChanged();
-  };
-  const hasRoot = users.some(({ name, roles }) => name === "root" && roles.includes("root"));
+function OwnPermissions() {
+  const { permissions } = useRights();
   return (
-    <Notice kind={isEnabled ? "good" : "warn"}>
-      <div class="row">
-        <span class="rest">
-          {isEnabled
-            ? "Users must log in."
-            : "Authentication is off: whoever reaches a member may read and change everything."}
-          {!isEnabled && !hasRoot && " To change that, first add the user root with the role root."}
-        </span>
-        {!readOnly && isEnabled && (
-          <AskFirst
-            label="Disable authentication…"
-            title="Disable authentication?"
-            safe="Keep it enabled"
-            action="Disable"
-            run={() => turn("auth/disable")}
-          >
-            <p>
-              <strong>Whoever reaches a member may then read and change everything.</strong> The{" "}
-              {users.length} users and their roles stay, and apply again when you enable it.
-            </p>
-          </AskFirst>
-        )}
-        {!readOnly && !isEnabled && hasRoot && (
-          <AskFirst
-            label="Enable authentication…"
-            title="Enable authentication?"
-            safe="Not yet"
-            action="Enable"
-            run={() => turn("auth/enable")}
-          >
-            <p>
-              <strong>Programs without a user are refused from then on.</strong> You must log in too: have the
-              password of root at hand.
-            </p>
-          </AskFirst>
-        )}
+    <>
+      <Card title="What you may do">
+        {permissions.length === 0 && <Empty title="Your roles allow nothing" />}
+        <ul class="items">
+          {permissions.map((permission) => {
+            const verbs = [permission.mayRead && "read", permission.mayWrite && "write"]
+              .filter(Boolean)
+              .join(" and ");
+            return (
+              <li key={`${verbs} ${keysText(permission)}`}>
+                {verbs} <code>{keysText(permission)}</code>
+              </li>
+            );
+          })}
+        </ul>
+      </Card>
+      <NeedsRoot to="manage users, roles and limits" />
+    </>
+  );
+}
+
+function UserCard({ data: { isEnabled, users, roles }, readOnly, onChanged }: UsersCardProps) {
+  const own = useRights().user;
+  const actions = (user: User) => {
+    // The member protects root. But root may have no password, and then this user is the only way in.
+    const staysAdmin = isEnabled && (user.name === root || user.name === own);
+    return (
+      <div class="actions">
+        <ChangeRoles {...{ user, roles, staysAdmin, onChanged }} />
+        <DialogButton label="Password…">
+          {(onClose) => <PasswordForm name={user.name} {...{ isEnabled, onChanged, onClose }} />}
+        </DialogButton>
+        {!staysAdmin && <DeleteUser {...{ user, onChanged }} />}
       </div>
-    </Notice>
-  );
-}
-
-function UserCard({ data, readOnly, onChanged }: UsersCardProps) {
-  const actions = (user: User) => (
-    <div class="actions">
-      <ChangeRoles {...{ user, roles: data.roles, onChanged }} />
-      <Password {...{ user, onChanged }} />
-      <DeleteUser {...{ user, onChanged }} />
-    </div>
-  );
+    );
+  };
   return (
-    <Card title="Users" aside={!readOnly && <NewUser {...{ roles: data.roles, onChanged }} />}>
-      {data.users.length === 0 && <Empty title="There are no users" />}
-      {data.users.length > 0 && (
+    <Card title="Users" aside={!readOnly && <NewUser {...{ roles, onChanged }} />}>
+      {users.length === 0 && <Empty title="There are no users" />}
+      {users.length > 0 && (
         <Table
           label="Users"
-          rows={data.users}
+          rows={users}
           keyOf={({ name }) => name}
           columns={[
             { title: "User", sortBy: ({ name }) => name, cell: ({ name }) => name },
-            { title: "Roles", cell: ({ roles }) => roles.join(", ") || "none: it may do nothing" },
+            { title: "Roles", cell: (user) => user.roles.join(", ") || "none: it may do nothing" },
             ...(readOnly ? [] : [{ title: "", cell: actions }]),
           ]}
         />
+      )}
+      {isEnabled && !readOnly && (
+        <p class="below-table quiet">You cannot delete root or yourself: that could lock everybody out.</p>
       )}
     </Card>
   );
@@ -122,7 +118,7 @@ function DeleteUser({ user, onChanged }: { readonly user: User; readonly onChang
       title={`Delete the user ${user.name}?`}
       safe="Keep the user"
       action={`Delete ${user.name}`}
-      run={() => call("auth/user/delete", { name: user.name }).then(onChanged)}
+      run={() => rpc("auth/user/delete", { name: user.name }).then(onChanged)}
     >
       <p>
         <strong>Every program that logs in as {user.name} is refused at once.</strong> The password and the{" "}

@@ -1,0 +1,58 @@
+/** Writes the plan of an import or an undo with the commands' writer, and says what came of it. */
+import { latin1ToBytes } from "../../../src/base/bytes.js";
+import { countText } from "../../../src/base/text/quantities.js";
+import { isChangeError } from "../../../src/client/changes/change-error.js";
+import type { Target } from "../../../src/client/changes/target.js";
+import { type WritePlan, Writer } from "../../../src/client/changes/writer.js";
+import { QuorateClientError } from "../../../src/client/errors.js";
+import { keysText } from "../numbers.js";
+import type { ActionContext } from "../parts/action.js";
+import { NamedKeys } from "./named-keys.js";
+import { pageError } from "./store-client.js";
+
+export interface Written {
+  readonly writer: Writer;
+  /** The keys that somebody has changed since the plan. They were left as they are. */
+  readonly conflicts: readonly Uint8Array[];
+}
+
+/** After an error, a second call with the same plan writes the rest. Errors: one that says how many keys were written. */
+export async function writePlan(
+  plan: WritePlan,
+  target: Target,
+  { signal, progress }: ActionContext,
+): Promise<Written> {
+  const conflicts: Uint8Array[] = [];
+  const share = (count: number): string => `${countText(count)} of ${keysText(plan.size)}`;
+  const writer = new Writer(
+    {
+      signal,
+      onConflict: ({ key }) => conflicts.push(latin1ToBytes(key)),
+      onProgress: (done) => progress(`Wrote ${share(done)}`),
+    },
+    plan,
+    target,
+  );
+  try {
+    await writer.writeAll();
+  } catch (error) {
+    const done = share(writer.writtenCount);
+    if (isChangeError(error, "interrupted")) throw new Error(`Stopped after ${done}.`);
+    const isUnknown = error instanceof QuorateClientError && error.mayHaveBeenApplied;
+    throw new Error(`Wrote ${isUnknown ? "at least " : ""}${done}. ${pageError(error).message}`, {
+      cause: error,
+    });
+  }
+  return { writer, conflicts };
+}
+
+export function WrittenText({ writer, conflicts }: Written) {
+  return (
+    <>
+      <p>
+        Wrote {keysText(writer.writtenCount)}: {writer.totalsText}.
+      </p>
+      <NamedKeys title="Not written, because somebody has changed them meanwhile" keys={conflicts} />
+    </>
+  );
+}

@@ -1,0 +1,164 @@
+/** Imports a file. Its plan and its writes are those of `quorate import`. */
+import { useRef, useState } from "preact/hooks";
+import { bytesToLatin1 } from "../../../src/base/bytes.js";
+import { FormatError, type Reading } from "../../../src/base/exchange/format.js";
+import type { ReadPair } from "../../../src/base/exchange/reader.js";
+import { readingTexts } from "../../../src/base/exchange/readings.js";
+import { countText } from "../../../src/base/text/quantities.js";
+import { Plan } from "../../../src/client/changes/import-plan.js";
+import { SortedPairs } from "../../../src/client/changes/sorted-pairs.js";
+import { Target } from "../../../src/client/changes/target.js";
+import { memorySpool } from "../history/memory-spool.js";
+import { inWords, storeClient } from "../history/store-client.js";
+import { type Written, WrittenText, writePlan } from "../history/write-plan.js";
+import { keysText } from "../numbers.js";
+import { type ActionContext, ActionStatus, useAction } from "../parts/action.js";
+import { Dialog, Question } from "../parts/dialog.js";
+import { Notice } from "../parts/states.js";
+import { pairsOfFile } from "./import-file.js";
+
+interface Planned {
+  readonly plan: Plan;
+  readonly target: Target;
+}
+
+export function ImportKeys({ onImported }: { readonly onImported: () => void }) {
+  const chosen = useRef<{ readonly file: File; readonly reading: Reading | undefined }>(undefined);
+  const [ambiguity, setAmbiguity] = useState<FormatError>();
+  const [planned, setPlanned] = useState<Planned>();
+  const [written, setWritten] = useState<Written>();
+  const planning = useAction(
+    async (context) => {
+      try {
+        const { file, reading } = chosen.current!;
+        setPlanned(await inWords(planImport(await pairsOfFile(file, reading), context)));
+      } catch (error) {
+        if (!(error instanceof FormatError) || error.choices.length === 0) throw error;
+        setAmbiguity(error);
+      }
+    },
+    { canStop: true },
+  );
+  const read = (file: File, reading?: Reading): void => {
+    chosen.current = { file, reading };
+    setAmbiguity(undefined);
+    setWritten(undefined);
+    planning.start();
+  };
+  const write = async (context: ActionContext): Promise<void> =>
+    setWritten(await writePlan(planned!.plan, planned!.target, context).finally(onImported));
+  return (
+    <>
+      <FileField onFile={read} />
+      <ActionStatus action={planning} />
+      {written && (
+        <Notice kind={written.conflicts.length === 0 ? "good" : "warn"}>
+          <WrittenText {...written} />
+        </Notice>
+      )}
+      {ambiguity && (
+        <ReadingQuestion
+          error={ambiguity}
+          onChoice={(reading) => read(chosen.current!.file, reading)}
+          onClose={() => setAmbiguity(undefined)}
+        />
+      )}
+      {planned && <WriteQuestion plan={planned.plan} run={write} onClose={() => setPlanned(undefined)} />}
+    </>
+  );
+}
+
+/** Errors: QuorateClientError. */
+async function planImport(read: readonly ReadPair[], { signal, progress }: ActionContext): Promise<Planned> {
+  const spool = memorySpool("quorate import FILE");
+  const pairs = new SortedPairs(spool);
+  for (const pair of read) await pairs.add({ ...pair, key: bytesToLatin1(pair.key) });
+  await pairs.flush();
+  const target = await Target.open(storeClient(), "");
+  const onProgress = (_step: string, done: number, total: number): void => {
+    signal.throwIfAborted();
+    progress(`Compared ${countText(done)} of ${keysText(total)}`);
+  };
+  const plan = new Plan(
+    { deletesBelow: undefined, includesLeased: false, onProgress },
+    { pairs, target, spool },
+  );
+  await plan.make();
+  return { plan, target };
+}
+
+function FileField({ onFile }: { readonly onFile: (file: File) => void }) {
+  return (
+    <label class="field">
+      Import a file
+      <input
+        type="file"
+        accept=".jsonl,.ndjson,.csv,.tsv,.gz"
+        onChange={({ currentTarget }) => {
+          const [file] = currentTarget.files ?? [];
+          if (file !== undefined) onFile(file);
+          // The same file can be chosen again.
+          currentTarget.value = "";
+        }}
+      />
+    </label>
+  );
+}
+
+interface ReadingQuestionProps {
+  readonly error: FormatError;
+  readonly onChoice: (reading: Reading) => void;
+  readonly onClose: () => void;
+}
+
+function ReadingQuestion({ error, onChoice, onClose }: ReadingQuestionProps) {
+  return (
+    <Dialog title="How are the keys and values meant?" onClose={onClose}>
+      <p>{error.message}.</p>
+      <div class="row">
+        <button type="button" autofocus onClick={onClose}>
+          Cancel
+        </button>
+        {error.choices.map((reading) => (
+          <button key={reading} type="button" onClick={() => onChoice(reading)}>
+            They are {readingTexts[reading]}
+          </button>
+        ))}
+      </div>
+    </Dialog>
+  );
+}
+
+interface WriteQuestionProps {
+  readonly plan: Plan;
+  readonly run: (context: ActionContext) => Promise<void>;
+  readonly onClose: () => void;
+}
+
+function WriteQuestion({ plan: { size, counts }, run, onClose }: WriteQuestionProps) {
+  const action = `Write ${keysText(size)}`;
+  return (
+    <Question
+      title={size === 0 ? "There is nothing to write" : `${action}?`}
+      action={action}
+      isHarmless={counts.change === 0}
+      isBlocked={size === 0}
+      canStop
+      run={run}
+      onClose={onClose}
+    >
+      {size > 0 && (
+        <p>
+          {counts.change === 0
+            ? "None of them exists yet."
+            : `${countText(counts.change)} of them ${counts.change === 1 ? "exists" : "exist"}. Old values are replaced, and stay in the history until the next compaction.`}
+        </p>
+      )}
+      {counts.equal > 0 && <p>The cluster already has {keysText(counts.equal)} with the same value.</p>}
+      {counts.hadLease > 0 && <p>The import leaves out {keysText(counts.hadLease)} that had a lease.</p>}
+      {counts.hasLease > 0 && (
+        <p>The import leaves out {keysText(counts.hasLease)} with a lease in the cluster.</p>
+      )}
+    </Question>
+  );
+}

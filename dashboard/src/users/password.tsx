@@ -1,0 +1,87 @@
+/** New passwords. A typing error in that of an administrator could lock everybody out, so each is typed twice. */
+import { useState } from "preact/hooks";
+import { checkPassword, GatewayError, logIn, rpc } from "../api/gateway.js";
+import { useRights } from "../api/rights.js";
+import { Question } from "../parts/dialog.js";
+
+/** Returns the fields, and the password once both have the same. */
+export function useNewPassword(label: string) {
+  const [first, setFirst] = useState("");
+  const [second, setSecond] = useState("");
+  const fields = (
+    <>
+      <PasswordField label={label} value={first} onChange={setFirst} />
+      <PasswordField label="The same again" value={second} onChange={setSecond} />
+      <output class="bad">{!first.startsWith(second) && "The two differ."}</output>
+    </>
+  );
+  return { fields, password: first === second ? first : undefined };
+}
+
+interface PasswordFieldProps {
+  readonly label: string;
+  readonly value: string;
+  readonly onChange: (value: string) => void;
+}
+
+export function PasswordField({ label, value, onChange }: PasswordFieldProps) {
+  return (
+    <label class="field">
+      {label}
+      <input
+        type="password"
+        autocomplete="new-password"
+        value={value}
+        onInput={({ currentTarget }) => onChange(currentTarget.value)}
+      />
+    </label>
+  );
+}
+
+/**
+ * Makes sure that a user can log in with this password, while authentication is off and no login can show it. A user that was added without a
+ * password accepts a new one and keeps none, and no call tells such a user from others. So this adds the user again. Errors: GatewayError.
+ */
+export async function setPasswordWithoutLogin(name: string, password: string): Promise<void> {
+  const { roles } = await rpc("auth/user/get", { name });
+  // A password that the member refuses must not cost the user.
+  await rpc("auth/user/changepw", { name, password });
+  await rpc("auth/user/delete", { name });
+  await rpc("auth/user/add", { name, password });
+  for (const role of roles) await rpc("auth/user/grant", { user: name, role });
+}
+
+interface PasswordFormProps {
+  readonly name: string;
+  /** True if authentication is on. */
+  readonly isEnabled: boolean;
+  readonly onChanged: () => void;
+  readonly onClose: () => void;
+}
+
+export function PasswordForm({ name, isEnabled, onChanged, onClose }: PasswordFormProps) {
+  const { fields, password = "" } = useNewPassword("Password");
+  const isOwn = useRights().user === name;
+  const change = async (): Promise<void> => {
+    await rpc("auth/user/changepw", { name, password });
+    // The change has ended the user's tokens.
+    await (isOwn ? logIn : checkPassword)(name, password).catch((error: unknown) => {
+      if (!(error instanceof GatewayError && error.serverText.includes("authentication failed"))) throw error;
+      throw new Error(
+        `${name} was added without a password, and keeps none. It logs in with a client certificate.`,
+      );
+    });
+  };
+  const run = () => (isEnabled ? change() : setPasswordWithoutLogin(name, password)).finally(onChanged);
+  return (
+    <Question
+      title={`New password for ${name}`}
+      action="Change the password"
+      isBlocked={password === ""}
+      {...{ run, onClose }}
+    >
+      <p>Programs with the old password lose their access at once.</p>
+      <div class="form">{fields}</div>
+    </Question>
+  );
+}

@@ -1,0 +1,113 @@
+/** If these fail, a button of the users' pages locks everybody out, removes a limit, or shows old results. */
+import { join } from "node:path";
+import type { Page } from "playwright-core";
+import { expect, test } from "vitest";
+import { startServer } from "../../src/embedded/testing.js";
+import { tempPathForSuite } from "../support/vitest/fixtures.js";
+import { logIn, useDashboard } from "./browser.js";
+
+const dashboard = useDashboard({
+  enableDashboard: true,
+  auditLog: join(tempPathForSuite("users"), "audit.log"),
+});
+
+async function typePassword(page: Page, first: string, second = first): Promise<void> {
+  await page
+    .getByRole("dialog")
+    .getByLabel(/^Password/)
+    .fill(first);
+  await page.getByLabel("The same again").fill(second);
+}
+
+test("no button locks everybody out, also if root was added without a password", async () => {
+  await using server = await startServer({ enableDashboard: true, bcryptCost: 4 });
+  const { auth } = server.client();
+  await auth.userAdd("root", { noPassword: true });
+  await auth.userAdd("app", { noPassword: true });
+  await auth.userAdd("ops", { password: "o" });
+  for (const user of ["root", "ops"]) await auth.userGrantRole(user, "root");
+  const page = await dashboard.visit(`${server.endpoint}/dashboard/#users`);
+  const button = (name: string) => page.getByRole("button", { name, exact: true });
+  await button("Enable authentication…").click();
+  expect(await button("Enable").isDisabled()).toBe(true);
+  await typePassword(page, "secret", "secert");
+  await page.getByText("The two differ").waitFor();
+  expect(await button("Enable").isDisabled()).toBe(true);
+  await typePassword(page, "secret");
+  await page.keyboard.press("Enter");
+  await page.getByText("Users must log in").waitFor();
+  const asRoot = server.client({ auth: { user: "root", password: "secret" } });
+  expect((await asRoot.auth.userList()).users).toEqual(["app", "ops", "root"]);
+
+  await button("Log out root").click();
+  await logIn(page, "ops", "o");
+  const inRow = (user: string, name: string) =>
+    page.getByRole("row", { name: new RegExp(`^${user} `) }).getByRole("button", { name });
+  for (const user of ["root", "ops"]) {
+    await inRow(user, "Roles…").click();
+    expect([await page.getByRole("checkbox").isDisabled(), await inRow(user, "Delete…").count()]).toEqual([
+      true,
+      0,
+    ]);
+    await button("Cancel").click();
+  }
+  await inRow("ops", "Password…").click();
+  await typePassword(page, "new");
+  await button("Change the password").click();
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+  // The page is still logged in.
+  await inRow("app", "Password…").click();
+  await typePassword(page, "a");
+  await button("Change the password").click();
+  await page.getByText("app was added without a password, and keeps none").waitFor();
+  await button("Cancel").click();
+  await button("Set…").click();
+  await page.getByText("One user").click();
+  await page.getByRole("textbox", { name: "User" }).fill("ops");
+  await page.getByLabel("Requests a second").fill("0");
+  await button("Set").click();
+  await page.getByText("could lock you out").waitFor();
+});
+
+test("a size limit can be half a megabyte, the other limits stay, and only an empty field removes one", async () => {
+  const { limits } = dashboard.server.client();
+  await limits.set({ prefix: "app/" }, { bytes: 5_000_000, keys: 7 });
+  const stored = async () => (await limits.list()).limits.map(({ limit }) => [limit!.keys, limit!.bytes]);
+  const page = await dashboard.open("users");
+  await page.getByRole("button", { name: "Set…" }).click();
+  await page.getByRole("textbox", { name: "Prefix" }).fill("app/");
+  const size = page.getByLabel("Size in MB");
+  expect(await size.inputValue()).toBe("5");
+  for (const [label, wrong] of [
+    ["Size in MB", ["5 MB", "0,5", "-1", "1e", ".", "0.0000001", "9".repeat(20)]],
+    ["Keys", ["0.5", "1,000"]],
+    ["Requests a second", ["many"]],
+  ] as const) {
+    const field = page.getByRole("textbox", { name: label });
+    const right = await field.inputValue();
+    for (const text of wrong) {
+      await field.fill(text);
+      await field.press("Enter");
+      await page.getByRole("alert").getByText(label).waitFor();
+    }
+    await field.fill(right);
+  }
+  expect(await stored()).toEqual([[7n, 5_000_000n]]);
+  await size.fill("0.5");
+  await size.press("Enter");
+  await page.getByRole("cell", { name: "0 B of 500 kB" }).waitFor();
+  expect(await stored()).toEqual([[7n, 500_000n]]);
+});
+
+test("Search in the audit log asks again, also for the same query", async () => {
+  const client = dashboard.server.client();
+  await client.kv.put("first", "1");
+  const logged = async () => (await client.records.searchAudit({})).lines.join();
+  await expect.poll(logged).toContain("first");
+  const page = await dashboard.open("audit");
+  await page.getByRole("cell", { name: "first" }).waitFor();
+  await client.kv.put("second", "1");
+  await expect.poll(logged).toContain("second");
+  await page.getByRole("button", { name: "Search", exact: true }).click();
+  await page.getByRole("cell", { name: "second" }).waitFor();
+});
