@@ -9,7 +9,7 @@ type Identity = Pick<ResponseHeader, "clusterId" | "memberId">;
 export interface ListedMember {
   /** Its ID, if it has no name yet. */
   readonly name: string;
-  /** Undefined for whichever member a proxy chooses. */
+  /** Undefined for whichever member a proxy or a balancer chooses. */
   readonly identity: Identity | undefined;
   /** Empty if it has not started. */
   readonly endpoints: readonly string[];

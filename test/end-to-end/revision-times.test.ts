@@ -27,7 +27,7 @@ function timesAt(access: Access) {
     onTestFinished(() => made.close());
     return made;
   };
-  return readRevisionTimes({ client, answerMs: () => patienceMs } as Session);
+  return readRevisionTimes({ endpoints: access.endpoints, client, answerMs: () => patienceMs } as Session);
 }
 
 async function timedPut(client: QuorateClient) {

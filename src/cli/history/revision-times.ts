@@ -20,8 +20,13 @@ export async function readRevisionTimes(session: Session): Promise<RevisionTimes
     const nowMs = Date.now();
     return { header, marks: marks.map((mark) => timeMarkOf(mark, nowMs)) };
   };
-  const { answers, failures } = await askMembers(session, await membersOf(session), ask, historyAnswerMs);
-  const marks = answers.map(({ answer }) => answer.marks).filter(({ length }) => length > 0);
+  // A balancer may pass each call to another member. Any will do, but each counts once.
+  const members = (await membersOf(session)).map((one) =>
+    one.isCalled ? { ...one, identity: undefined } : one,
+  );
+  const { answers, failures } = await askMembers(session, members, ask, historyAnswerMs);
+  const byMember = new Map(answers.map(({ answer }) => [answer.header.memberId, answer.marks]));
+  const marks = [...byMember.values()].filter(({ length }) => length > 0);
   return new RevisionTimes(marks, problemOf(failures.find(({ member }) => member.isCalled)?.error));
 }
 

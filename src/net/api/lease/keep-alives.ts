@@ -134,9 +134,10 @@ class KeepAlives implements RequestTaker<LeaseId> {
     if (connection === undefined) return;
     connection.calls++;
     if (id === this.notedLease && holders.moves === this.notedMoves) return;
-    holders.renewed(id, connection.number);
     this.notedLease = id;
+    // A lagging member drops the note at once if it has not applied the grant yet.
     this.notedMoves = holders.moves;
+    holders.renewed(id, connection.number);
   }
 
   private renew(id: LeaseId, caller: Caller): Promise<void> | undefined {
