@@ -237,15 +237,16 @@ export function connect(options: ConnectOptions): QuorateClient {
 
 /**
  * Creates a client from the `client.env` that `quorate setup app` writes, or without `file` from this process's variables: ETCDCTL_ENDPOINTS,
- * _CACERT, _CERT, _KEY, _USER, _PASSWORD and _AUTH_JWT_TOKEN. Renewed files are used from the next connection on. `options` take precedence.
+ * _CACERT, _CERT, _KEY, _USER, _PASSWORD and _AUTH_JWT_TOKEN. Renewed files are used from the next connection on. `options` take precedence, in `tls` field by field.
  * Errors: those of `connect`, also for a file that cannot be read.
  */
 export function connectFromEnv(file?: string | URL, options: Partial<ConnectOptions> = {}): QuorateClient {
   const { endpoints, tls, auth } = optionsFromEnv(file);
+  const given = options.tls;
   return connect({
     ...options,
     endpoints: options.endpoints ?? endpoints,
-    tls: options.tls ?? tls,
+    tls: tls === undefined ? given : () => ({ ...tls(), ...(typeof given === "function" ? given() : given) }),
     auth: options.auth ?? auth,
   });
 }

@@ -11,12 +11,16 @@ import type { AuthOptions, ConnectOptions, TlsOptions } from "./options.js";
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
+interface EnvOptions extends Pick<ConnectOptions, "endpoints" | "auth"> {
+  readonly tls: (() => TlsOptions) | undefined;
+}
+
 const tlsVariables = ["ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_KEY"] as const;
 /** The shell's way to write the folder of `client.env`, as `setup` uses it. */
 const ownFolder = /^\$\{quorate_file%\/\*\}/;
 
 /** Files are read again for each connection and each login. Errors: `QuorateClientError` InvalidArgument, which names the file or the variable. */
-export function optionsFromEnv(file: string | URL | undefined): ConnectOptions {
+export function optionsFromEnv(file: string | URL | undefined): EnvOptions {
   const ofProcess = { ...process.env };
   const read = (): Variables => (file === undefined ? ofProcess : variablesIn(file));
   const variables = read();

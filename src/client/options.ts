@@ -100,7 +100,7 @@ export interface CallOptions {
 
 /** Options of calls that concern one member, such as its status. */
 export interface EndpointCallOptions extends CallOptions {
-  /** The endpoint to call, written as in `connect`. Default: the endpoint in use. */
+  /** The endpoint to call, written as in `connect`. Default: the only one of `connect`, or else the endpoint in use. */
   readonly endpoint?: string | undefined;
 }
 

@@ -22,7 +22,7 @@ export interface BreakingProxy extends Disposable {
   stop(): void;
 }
 
-export async function startProxy(target: string): Promise<BreakingProxy> {
+export async function startProxy(target: string, port = 0): Promise<BreakingProxy> {
   let leadsTo = target;
   const sockets = new Set<Socket>();
   const pipes = new Set<{ readonly direction: Direction; readonly from: Socket; readonly to: Socket }>();
@@ -64,7 +64,7 @@ export async function startProxy(target: string): Promise<BreakingProxy> {
       else from.pipe(to);
     }
   });
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  await new Promise<void>((resolve) => server.listen(port, "127.0.0.1", resolve));
   const address = server.address();
   const cut = (): void => {
     for (const socket of sockets) socket.resetAndDestroy();

@@ -64,6 +64,11 @@ export class ChannelSet {
     return this.current;
   }
 
+  /** The configured endpoint, if there is only one. */
+  get onlyConfigured(): string | undefined {
+    return this.configured.length === 1 ? this.home.endpoint.name : undefined;
+  }
+
   get names(): readonly string[] {
     return this.channels.map(({ endpoint }) => endpoint.name);
   }

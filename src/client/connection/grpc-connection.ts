@@ -37,7 +37,7 @@ import { metadataOf } from "./headers.js";
 import { HomeKeeper } from "./home-endpoint.js";
 import { MemberListPoller } from "./member-list-poller.js";
 import { SilenceMonitor } from "./silence-monitor.js";
-import { noToken, TokenSource } from "./token.js";
+import { isLogin, noToken, TokenSource } from "./token.js";
 import { whileServing } from "./waiting-call.js";
 
 export class GrpcConnection implements Connection {
@@ -260,13 +260,23 @@ export class GrpcConnection implements Connection {
     const given = headers && metadataOf(headers);
     const token = this.tokens.forCall(method);
     const tokenText = token === noToken ? undefined : await awaitWithin(token, deadlineMs, options.signal);
-    let channel = await this.channelFor(options, deadlineMs);
-    const hasOthers = options.endpoint === undefined && this.channels.size > 1;
+    const endpoint =
+      options.endpoint ?? (method.isAboutMember === true ? this.channels.onlyConfigured : undefined);
+    const route = { endpoint, signal: options.signal };
+    const hasOthers = endpoint === undefined && this.channels.size > 1;
+    let channel = await this.channelFor(route, deadlineMs);
     // A write cannot be repeated, so it is not sent to a member that may be silent.
     const probed = hasOthers && !method.repeatable ? this.silence.probed(channel) : undefined;
     if (probed !== undefined) {
       await awaitWithin(probed, deadlineMs, options.signal);
-      channel = await this.channelFor(options, deadlineMs);
+      channel = await this.channelFor(route, deadlineMs);
+    }
+    const isPartOfConfirmation = isLogin(method) || (method.isBackground === true && endpoint !== undefined);
+    while (!isPartOfConfirmation) {
+      const pending = this.poller?.confirmation(channel);
+      if (pending === undefined) break;
+      await awaitWithin(pending, deadlineMs, options.signal);
+      channel = await this.channelFor(route, deadlineMs);
     }
     // Otherwise the error of a write that was never sent would say that it may have had an effect.
     if (performance.now() >= deadlineMs)
@@ -294,7 +304,7 @@ export class GrpcConnection implements Connection {
     const channel = await this.channels.connected(Math.min(deadlineMs, dialDeadlineMs), options.signal, only);
     if (channel !== undefined) {
       this.home.check();
-      this.poller?.check();
+      this.poller?.start();
       return channel;
     }
     if (options.signal?.aborted === true) throw canceledBy(options.signal);

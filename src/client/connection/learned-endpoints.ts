@@ -24,14 +24,15 @@ export class LearnedEndpoints {
     return [...this.clusters.values()].flatMap(({ learned }) => learned);
   }
 
-  update({ header, members }: MemberListResponse): void {
+  /** Returns false if the client does not believe the cluster. */
+  update({ header, members }: MemberListResponse): boolean {
     // A proxy lists proxies, and has no ID.
-    if (!header?.memberId) return;
+    if (!header?.memberId) return false;
     const advertised = ownUrlsOf(members.filter(({ isLearner }) => !isLearner));
     const isAdvertised = (endpoint: ParsedEndpoint): boolean => includes(advertised.flat(), endpoint);
     // The anchor stays when its host has moved.
     const anchor = this.clusters.get(header.clusterId)?.anchor ?? this.configured.find(isAdvertised);
-    if (anchor === undefined) return;
+    if (anchor === undefined) return false;
     // A restore gives a cluster a new ID.
     for (const [id, former] of this.clusters)
       if ([former.anchor, ...former.learned].some(isAdvertised)) this.clusters.delete(id);
@@ -39,6 +40,14 @@ export class LearnedEndpoints {
       .filter((urls) => !urls.some((url) => includes(this.configured, url)))
       .flatMap((urls) => urls.find((url) => isLike(url, anchor)) ?? []);
     this.clusters.set(header.clusterId, { anchor, learned });
+    return true;
+  }
+
+  /** Returns the endpoints that are left. */
+  forget({ name }: ParsedEndpoint): readonly ParsedEndpoint[] {
+    for (const [id, { anchor, learned }] of this.clusters)
+      this.clusters.set(id, { anchor, learned: learned.filter((endpoint) => endpoint.name !== name) });
+    return this.all;
   }
 }
 

@@ -18,6 +18,10 @@ import { clientMethod } from "./method.js";
 
 const authenticateMethod = clientMethod(AuthDefinition, "authenticate", "read");
 
+export function isLogin({ path }: { readonly path: string }): boolean {
+  return path === authenticateMethod.path;
+}
+
 type UsedToken = Pick<CallTarget, "token" | "hasToken">;
 
 /** Errors: `AuthError` if the token cannot be sent in a header. The message does not contain the token. */
@@ -51,9 +55,9 @@ export class TokenSource {
   }
 
   /** Works like `get`, but a login has no token, and a probe fetches none. */
-  forCall({ path, isProbe }: Pick<ClientMethod<never, unknown>, "path" | "isProbe">): CallTarget["token"] {
-    if (path === authenticateMethod.path) return noToken;
-    if (isProbe !== true) return this.get();
+  forCall(method: Pick<ClientMethod<never, unknown>, "path" | "isProbe">): CallTarget["token"] {
+    if (isLogin(method)) return noToken;
+    if (method.isProbe !== true) return this.get();
     return this.pending !== undefined && this.pending === this.fetched ? this.pending : noToken;
   }
 

@@ -52,7 +52,7 @@ export function clientSource(
     get: (key, options) => kv.get(key, options),
     watch: ({ key, rangeEnd }, startRevision) => watches.watchOneServer(key, { rangeEnd, startRevision }),
     requestProgress: (watch) => watches.requestProgressOf(watch as Watcher),
-    status: (options) => maintenance.status(options),
+    status: (options) => maintenance.statusInUse(options),
     checkOptions,
     warn: (error) => process.emitWarning(error),
   };

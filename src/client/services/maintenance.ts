@@ -21,17 +21,17 @@ import type {
   SnapshotResponse,
   StatusResponse,
 } from "../responses.js";
-import { serviceMethod } from "./service-method.js";
+import { aboutMember, serviceMethod } from "./service-method.js";
 
 const alarmListMethod = serviceMethod(MaintenanceDefinition, "alarm", "read", namedAlarms);
 const alarmDisarmMethod = serviceMethod(MaintenanceDefinition, "alarm", "write", namedAlarms);
-const statusMethod = serviceMethod(MaintenanceDefinition, "status", "read");
-const hashKvMethod = serviceMethod(MaintenanceDefinition, "hashKV", "read");
-const defragmentMethod = serviceMethod(MaintenanceDefinition, "defragment", "write");
-const moveLeaderMethod = serviceMethod(MaintenanceDefinition, "moveLeader", "write");
+const statusMethod = aboutMember(serviceMethod(MaintenanceDefinition, "status", "read"));
+const hashKvMethod = aboutMember(serviceMethod(MaintenanceDefinition, "hashKV", "read"));
+const defragmentMethod = aboutMember(serviceMethod(MaintenanceDefinition, "defragment", "write"));
+const moveLeaderMethod = aboutMember(serviceMethod(MaintenanceDefinition, "moveLeader", "write"));
 const downgradeMethod = serviceMethod(MaintenanceDefinition, "downgrade", "write");
-const snapshotMethod = serviceMethod(MaintenanceDefinition, "snapshot", "read");
-const backupCheckMethod = serviceMethod(BackupsDefinition, "backupCheck", "read");
+const snapshotMethod = aboutMember(serviceMethod(MaintenanceDefinition, "snapshot", "read"));
+const backupCheckMethod = aboutMember(serviceMethod(BackupsDefinition, "backupCheck", "read"));
 /** A member waits 8 s for its bucket, which is longer than the usual deadline of a call. */
 const backupCheckMs = 15_000;
 
@@ -56,6 +56,11 @@ export class Maintenance {
   /** Returns the version, store size, leader and Raft indexes of one member. Works without a leader. */
   status(options: EndpointCallOptions = {}): Promise<StatusResponse> {
     return this.connection.unary(statusMethod, {}, options);
+  }
+
+  /** @internal The status of the member in use, also at a learned endpoint. */
+  statusInUse(options: CallOptions): Promise<StatusResponse> {
+    return this.connection.unary({ ...statusMethod, isAboutMember: false }, {}, options);
   }
 
   /**

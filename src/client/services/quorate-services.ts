@@ -25,18 +25,18 @@ import type {
   SlowRequestsResponse,
 } from "../responses.js";
 import { checkOptions } from "../unknown-options.js";
-import { serviceMethod } from "./service-method.js";
+import { aboutMember, serviceMethod } from "./service-method.js";
 
 const methods = {
   keyList: serviceMethod(KeysDefinition, "keyList", "read"),
   limitSet: serviceMethod(LimitsDefinition, "limitSet", "write"),
   limitList: serviceMethod(LimitsDefinition, "limitList", "read"),
-  load: serviceMethod(LoadDefinition, "memberLoad", "read"),
-  clientList: serviceMethod(ClientsDefinition, "clientList", "read"),
-  clientClose: serviceMethod(ClientsDefinition, "clientClose", "write"),
-  audit: serviceMethod(RecordsDefinition, "auditSearch", "read"),
-  slow: serviceMethod(RecordsDefinition, "slowRequests", "read"),
-  times: serviceMethod(RecordsDefinition, "revisionTimes", "read"),
+  load: aboutMember(serviceMethod(LoadDefinition, "memberLoad", "read")),
+  clientList: aboutMember(serviceMethod(ClientsDefinition, "clientList", "read")),
+  clientClose: aboutMember(serviceMethod(ClientsDefinition, "clientClose", "write")),
+  audit: aboutMember(serviceMethod(RecordsDefinition, "auditSearch", "read")),
+  slow: aboutMember(serviceMethod(RecordsDefinition, "slowRequests", "read")),
+  times: aboutMember(serviceMethod(RecordsDefinition, "revisionTimes", "read")),
 };
 
 /** The other fields of KeyListRequest in `proto/quorate.proto`. */

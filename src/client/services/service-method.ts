@@ -16,3 +16,10 @@ export function serviceMethod<
 ): ClientMethod<RequestOf<Service, Name>, Response> {
   return clientMethod(service, name, kind, (response) => addNames(received(response)));
 }
+
+/** Marks a method that takes `EndpointCallOptions`. */
+export function aboutMember<Request, Response>(
+  method: ClientMethod<Request, Response>,
+): ClientMethod<Request, Response> {
+  return { ...method, isAboutMember: true };
+}

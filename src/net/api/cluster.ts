@@ -32,6 +32,7 @@ export function clusterMethods(member: Member): readonly ServiceMethod[] {
     unary(ClusterDefinition, "memberList", {
       json: ["cluster/member/list"],
       needs: { voter: true, caller: "name", permissions: "none" },
+      limited: false, // Clients poll it for endpoints, so idle ones would use up their user's rate.
       effect: "read",
       recheck: "never",
       logged: "refusals",

@@ -42,6 +42,14 @@ test.each([
   expect(() => connectFromEnv(file)).toThrow(message);
 });
 
+test("a server name is added to the file's certificates", async () => {
+  const { file } = await deploy("tunnel");
+  await using named = connectFromEnv(file, { ...patient, tls: { serverName: "127.0.0.1" } });
+  await named.kv.put("tunnel/a", "1");
+  await using misnamed = connectFromEnv(file, { ...patient, tls: { serverName: "other.test" } });
+  await expect(misnamed.kv.get("tunnel/a")).rejects.toThrow("other.test");
+});
+
 test("PEM may be text", async () => {
   const [caPem, certPem, keyPem] = [cluster.root.ca, cluster.root.cert, cluster.root.key].map((path) =>
     readFileSync(path, "utf8"),

@@ -4,7 +4,7 @@ import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { parseEndpoint } from "../../../src/client/connection/endpoint.js";
 import { LearnedEndpoints } from "../../../src/client/connection/learned-endpoints.js";
 import { connect } from "../../../src/client/index.js";
-import { startCluster } from "../../../src/embedded/testing.js";
+import { startCluster, startServer, type TestMember } from "../../../src/embedded/testing.js";
 import { Member, MemberListResponse, ResponseHeader } from "../../../src/gen/etcdserver.js";
 import { enableRoot } from "../../support/clients/enable-auth.js";
 import { patienceMs } from "../../support/patience.js";
@@ -102,4 +102,33 @@ test("a client of one member keeps its watch when that member is gone, but none 
   expect((await client.kv.get("a")).count).toBe(1n);
   expect([proxied.knownEndpoints, pinned.knownEndpoints]).toEqual([[proxy.endpoint], [member.endpoint]]);
   expect(client.endpoints).toHaveLength(1);
+  await expect(client.maintenance.status({ timeoutMs: 200 }), "it means the dead member").rejects.toThrow();
+});
+
+test("another cluster at a learned address gets no write", async () => {
+  await using cluster = await startCluster();
+  const [first, moved, third] = cluster.members as [TestMember, TestMember, TestMember];
+  await using client = connect({ endpoints: [first.endpoint] });
+  await client.kv.get("a", { timeoutMs: patienceMs });
+  await expect.poll(() => client.knownEndpoints.length).toBe(3);
+  for (const member of [first, moved, third]) await member.kill();
+  await using stranger = await startServer();
+  using _atAddress = await startProxy(new URL(stranger.endpoint).host, Number(new URL(moved.endpoint).port));
+  const isForgotten = async (): Promise<boolean> => {
+    await expect(client.kv.put("a", "1", { timeoutMs: 1_000 })).rejects.toThrow();
+    return !client.knownEndpoints.includes(moved.endpoint);
+  };
+  await expect.poll(isForgotten).toBe(true);
+  expect((await stranger.client().kv.get("a")).count).toBe(0n);
+});
+
+test("reading the member list uses up nobody's rate limit", async () => {
+  await using server = await startServer({ bcryptCost: 4 });
+  const { auth, limits } = server.client();
+  await auth.userAdd("app", { password: "secret" });
+  await limits.set({ user: "app" }, { requestsPerSecond: 1 });
+  await enableRoot(auth, "secret");
+  const { cluster } = server.client({ auth: { user: "app", password: "secret" } });
+  const lists = await Promise.all(Array.from({ length: 30 }, () => cluster.memberList()));
+  expect(lists).toHaveLength(30);
 });
