@@ -20,7 +20,7 @@ export const clientLimits = {
   clientOverloadPauseMsMax: 1_000,
   /** Default deadline of `update` and `stm`, in ms: a commit that times out at a frozen member, an election, and the commit again. */
   clientUpdateMs: 30_000,
-  /** The longest pause, in ms, after another client has changed the keys of an update. The default deadline then allows 60 attempts. */
+  /** The longest pause, in ms, after another client has changed the keys of an update. The default deadline allows dozens of them. */
   clientConflictPauseMsMax: 1_000,
   /** A call that the server cancels this many ms before its deadline, or later, has timed out: their clocks differ. */
   clientDeadlineSlackMs: 50,

@@ -48,8 +48,11 @@ export async function runStm<Result>(
   }
 }
 
-/** Attempts conflict if they overlap, so the duration of one is the unit of the pause, on any network. */
+/**
+ * Attempts conflict if they overlap, so the duration of one is the unit of the pause, on any network. The pause grows slowly: if it
+ * doubles, the last of many clients still waits when the key has long been free.
+ */
 function conflictPauseMs(attemptMs: number, conflicts: number): number {
-  const backoff = { firstMs: attemptMs, msMax: clientLimits.clientConflictPauseMsMax };
+  const backoff = { firstMs: attemptMs, factor: 1.3, msMax: clientLimits.clientConflictPauseMsMax };
   return backoffMs(backoff, conflicts) * Math.random();
 }
