@@ -129,6 +129,38 @@ test("a WebSocket of the page has its token, so services appear for a user too",
   await page.getByRole("row", { name: /shop.*no instances/ }).waitFor();
 });
 
+test("a logout leaves nothing of its user in the page, and says what becomes of the token", async () => {
+  await using server = await startWithUsers();
+  const root = server.client({ auth: { user: "root", password: "root's" } });
+  await root.kv.put("secret/a", "1");
+  const page = await dashboard.visit(`${server.endpoint}/dashboard/#keys/secret/a`);
+  await logIn(page, "root");
+  const value = page.getByRole("textbox", { name: "Value", exact: true });
+  await value.fill("secret edit");
+  await page.getByText("Not saved").waitFor();
+  await page.getByRole("searchbox").fill("secret");
+  await page.goto(`${server.endpoint}/dashboard/#keys/secret/b`);
+  await page.getByRole("button", { name: "Log out root" }).click();
+  await page.getByRole("button", { name: "Discard and log out" }).click();
+  await page.getByText(/has forgotten your token.*--auth-token-ttl/).waitFor();
+  expect(page.url()).toMatch(/#keys$/);
+  await page.goBack();
+  await expect.poll(() => page.url()).toMatch(/#keys$/);
+  expect(await page.evaluate("JSON.stringify([{ ...sessionStorage }, { ...localStorage }])")).not.toMatch(
+    /root|secret/,
+  );
+  await logIn(page, "ann");
+  await page.getByRole("button", { name: "public/" }).first().waitFor();
+  expect(await page.getByRole("searchbox").inputValue()).not.toContain("secret");
+  expect(await page.content()).not.toContain("secret");
+
+  await page.getByRole("button", { name: "Log out ann" }).click();
+  await logIn(page, "root");
+  await page.getByRole("button", { name: "Log out root" }).waitFor();
+  await page.goto(`${server.endpoint}/dashboard/#keys/secret/a`);
+  expect(await value.inputValue()).toBe("1");
+});
+
 test("a token that expires is renewed with the password, and after a reload the page asks for that", async () => {
   await using server = await startWithUsers({ authTokenTtl: 1 });
   const page = await dashboard.visit(`${server.endpoint}/dashboard/#leases`);

@@ -108,6 +108,16 @@ test("a group is added with the keyboard alone, is not held while idle, and cann
   await page.getByRole("link", { name: "Locks" }).click();
   await page.getByRole("row", { name: "Reboots of workers" }).getByText("Not held").waitFor();
   await page.getByRole("heading", { name: "Nothing is held" }).waitFor();
+
+  await page.goBack();
+  await button(page, "Rules…").click();
+  await page.getByLabel("Pause after").fill("0.5");
+  await page.keyboard.press("Enter");
+  await page.getByText("30 s apart").waitFor();
+  await button(page, "Delete…").click();
+  await button(page, "Delete workers").click();
+  await page.getByText("No machine has asked yet").waitFor();
+  expect((await kv.get("com.coreos.airlock/groups/", { prefix: true })).kvs).toEqual([]);
 });
 
 test("a member's name that exists is refused, and two quick presses add one member", async () => {

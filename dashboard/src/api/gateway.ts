@@ -9,7 +9,7 @@ import { refreshSettings, settings } from "./settings.js";
 export { GatewayError, isDenied };
 
 /** gRPC codes that the page treats in its own way. */
-export const Code = { InvalidArgument: 3, PermissionDenied: 7, Unavailable: 14 } as const;
+export const Code = { PermissionDenied: 7, Unavailable: 14 } as const;
 
 export interface CallOptions extends RequestOptions {
   /** True for a transaction that only reads. */
@@ -22,7 +22,8 @@ export async function rpc<At extends Path>(
   request: RequestOf<At>,
   options: CallOptions = {},
 ): Promise<AnswerOf<At>> {
-  return decodeAnswer(path, await call(path, request, options));
+  const send = () => requestText(`/v3/${path}`, options, postOf(path, request, options));
+  return decodeAnswer(path, JSON.parse(await withToken(send, options)));
 }
 
 /** Yields the answers of a stream until it ends or `signal` aborts. Errors: GatewayError. */
@@ -31,22 +32,14 @@ export async function* rpcStream<At extends Path>(
   request: RequestOf<At>,
   options: CallOptions,
 ): AsyncGenerator<AnswerOf<At>> {
-  for await (const json of stream(path, request, options)) yield decodeAnswer(path, json);
-}
-
-export async function call<Json>(path: string, request: object, options: CallOptions = {}): Promise<Json> {
-  const send = () => requestText(`/v3/${path}`, options, postOf(path as Path, request, options));
-  return JSON.parse(await withToken(send, options));
-}
-
-export async function* stream<Json>(path: Path, request: object, options: CallOptions): AsyncGenerator<Json> {
   const open = async () => {
     const lines = requestLines(`/v3/${path}`, options, postOf(path, request, options));
     return { lines, first: await lines.next() };
   };
   const { lines, first } = await withToken(open, options);
   try {
-    for (let line = first; !line.done; line = await lines.next()) yield resultIn(line.value) as Json;
+    for (let line = first; !line.done; line = await lines.next())
+      yield decodeAnswer(path, resultIn(line.value));
   } finally {
     await lines.return(undefined);
   }

@@ -26,8 +26,6 @@ export interface Rights {
   /** `end` is that of a range, as in a request. */
   mayRead(key: Uint8Array, end?: Uint8Array): boolean;
   mayWrite(key: Uint8Array, end?: Uint8Array): boolean;
-  /** Loads them again, after a change of users or roles. */
-  refresh(): void;
 }
 
 /** Each of these calls is an entry of the Raft log. */
@@ -35,7 +33,7 @@ const intervalMs = 30_000;
 /** The first page waits for the roles, and they need a quorum. */
 const timeoutMs = 3_000;
 
-export const RightsContext = createContext(rightsOf(undefined, "all", () => {}));
+export const RightsContext = createContext(rightsOf(undefined, "all"));
 
 export function useRights(): Rights {
   return useContext(RightsContext);
@@ -43,12 +41,12 @@ export function useRights(): Rights {
 
 /** Returns undefined until the first attempt has ended. While the roles cannot be read, pages offer everything. */
 export function useLoadedRights(user: string | undefined): Rights | undefined {
-  const { value, error, refresh } = usePolled(
+  const { value, error } = usePolled(
     async (signal) => (user === undefined ? "all" : loadRoles(user, signal)),
     intervalMs,
   );
   const isLoading = user !== undefined && value === undefined && error === undefined;
-  return isLoading ? undefined : rightsOf(user, value ?? "all", refresh);
+  return isLoading ? undefined : rightsOf(user, value ?? "all");
 }
 
 /** Users may look at themselves and at their roles. */
@@ -64,7 +62,7 @@ async function loadRoles(user: string, signal: AbortSignal): Promise<readonly Ro
   );
 }
 
-function rightsOf(user: string | undefined, roles: readonly Role[] | "all", refresh: () => void): Rights {
+function rightsOf(user: string | undefined, roles: readonly Role[] | "all"): Rights {
   const isAdmin = roles === "all";
   const grants = isAdmin ? fullGrants : grantsOfRoles(roles);
   // An empty key stands for the first one.
@@ -83,6 +81,5 @@ function rightsOf(user: string | undefined, roles: readonly Role[] | "all", refr
       })),
     mayRead: (key, end) => grants.mayRead(range(key, end)),
     mayWrite: (key, end) => grants.mayWrite(range(key, end)),
-    refresh,
   };
 }

@@ -1,7 +1,6 @@
 /** Requests on keys. */
 import { Compare_CompareTarget } from "../../../src/gen/etcdserver.js";
 import type { KeyValue } from "../../../src/gen/kv.js";
-import { fromBase64, prefixEnd } from "./bytes.js";
 import { type CallOptions, rpc } from "./gateway.js";
 
 export interface Pair {
@@ -20,26 +19,6 @@ interface Range {
   readonly more: boolean;
   readonly count: number;
   readonly revision: string;
-}
-
-export interface JsonPair {
-  readonly key: string;
-  readonly value?: string;
-  readonly create_revision: string;
-  readonly mod_revision: string;
-  readonly version: string;
-  readonly lease?: string;
-}
-
-export function pairOf(json: JsonPair): Pair {
-  return {
-    key: fromBase64(json.key),
-    value: fromBase64(json.value),
-    createRevision: json.create_revision,
-    modRevision: json.mod_revision,
-    version: json.version,
-    lease: json.lease ?? "0",
-  };
 }
 
 export function toPair({ key, value, createRevision, modRevision, version, lease }: KeyValue): Pair {
@@ -120,12 +99,6 @@ export async function writeIfSame(
  */
 export function putIfSame(key: Uint8Array, value: Uint8Array, modRevision: string): Promise<boolean> {
   return writeIfSame([{ key, modRevision }], [{ key, value, ignoreLease: modRevision !== "0" }]);
-}
-
-/** Deletes a key, or all keys with a prefix. Returns their number. */
-export async function remove(key: Uint8Array, { prefix }: { readonly prefix: boolean }): Promise<number> {
-  const { deleted } = await rpc("kv/deleterange", { key, rangeEnd: prefix ? prefixEnd(key) : undefined });
-  return Number(deleted);
 }
 
 /** Copies a pair to a key that does not exist yet, and removes the old one for a move. Returns false if either has changed. */

@@ -15,7 +15,8 @@ import { returnSlot, type SlotContext } from "../../../src/extensions/reboots/ru
 import { type MachineStatus, machinesOf } from "../../../src/extensions/reboots/rules/status.js";
 import { prefixEnd, readableText, utf8 } from "../api/bytes.js";
 import { loadCluster } from "../api/cluster.js";
-import { range, remove, writeIfSame } from "../api/store.js";
+import { rpc } from "../api/gateway.js";
+import { range, writeIfSame } from "../api/store.js";
 import { nameOf, votersOf } from "../members/member-text.js";
 
 export interface GroupView {
@@ -113,5 +114,6 @@ export async function removeGroup(name: string): Promise<void> {
       throw new Error("Machines hold slots of this group.");
     return { change: group && deleteGroup(group) };
   });
-  await remove(utf8(airlockFolder(name)), { prefix: true });
+  const key = utf8(airlockFolder(name));
+  await rpc("kv/deleterange", { key, rangeEnd: prefixEnd(key) });
 }
