@@ -23,7 +23,7 @@ export function grpcCodeName(code: number): string {
 export type Refusal = "store-full" | "overload" | "rate-limit" | "usage-limit";
 
 /** etcd has only texts for these, and its codes differ from call to call. */
-function refusalOf(message: string): Refusal | undefined {
+function refusalOf(message = ""): Refusal | undefined {
   if (message === "etcdserver: mvcc: database space exceeded") return "store-full";
   return message === overloadText || isShortageText(message) ? "overload" : undefined;
 }
