@@ -80,15 +80,15 @@ export function testWorkQueue(current: Current): void {
         },
         { onError: (error) => errors.push(error) },
       );
-      await untilCount("q/jobs/", 1);
-      expect(performance.now() - startedMs).toBeGreaterThan(900);
+      await expect.poll(() => seen.length).toBeGreaterThan(2);
+      expect((await near.kv.delete(`q/jobs/${wrong}`)).deleted).toBe(1n);
+      await untilCount("q/state/open/", 0);
+      expect(performance.now() - startedMs).toBeGreaterThan(1_500);
       expect([...seen.slice(0, 3), ...seen.slice(3).sort()]).toEqual(["1.1", "2.1", "3.1", "1.2", "2.2"]);
       expect(errors.slice(0, 2)).toMatchObject([
         { reason: "job-failed", message: expect.stringContaining(`q/jobs/${wrong}`) },
         { reason: "job-failed", cause: { message: "not yet" } },
       ]);
-      await near.kv.delete(`q/jobs/${wrong}`);
-      await untilCount("q/state/open/", 0);
     });
 
     test("returns the job of a stopped worker, ahead of the others, unless the handler has completed it", async () => {

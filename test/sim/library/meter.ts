@@ -1,6 +1,7 @@
 /** Counts what one program asks of the library, and what the library causes for it. */
 import type { QuorateClient } from "../../../src/client/index.js";
 import { clientLimits } from "../../../src/client/limits.js";
+import { SeenHistory } from "../../../src/client/watch/seen-history.js";
 import type { World } from "../sites/world.js";
 import type { Promised } from "./findings.js";
 
@@ -77,6 +78,8 @@ function entriesBelow(roots: readonly unknown[]): number {
   for (const one of reached) {
     if (typeof one !== "object" || one === null || ArrayBuffer.isView(one)) continue;
     if (one instanceof AbortSignal || one instanceof AbortController || "openStream" in one) continue;
+    // It keeps one put and one delete after the last watch, such as that of `stm` after a lost answer.
+    if (one instanceof SeenHistory) continue;
     const isCollection = one instanceof Map || one instanceof Set;
     if (isCollection) entries += one.size;
     for (const inner of isCollection ? one.values() : Object.values(one)) reached.add(inner);
