@@ -44,8 +44,12 @@ export class Task implements AsyncDisposable {
       // A mistake of the listener must not look like one of the work.
       queueMicrotask(() => onError(error instanceof Error ? error : new Error(String(error))));
     };
+    let previous: Session | undefined;
     const inNewSession = async (): Promise<void> => {
+      // An outage may have prevented its release, and the members then give its lease a whole TTL again.
+      await previous?.close({ signal });
       await using session = await openSession(client, { ttlSeconds, signal });
+      previous = session;
       await work(session, signal, report);
     };
     const stopListening = onAbort(options.signal, () => this.stopping.abort(options.signal?.reason));

@@ -132,6 +132,24 @@ export function testTasks(current: Current, start: () => Promise<SuiteServer>): 
       expect(looks).toEqual([true, false]);
     });
 
+    test("that was lost in an outage does not wait for its own old lease afterwards", async () => {
+      const { endpoint, name } = current();
+      using proxy = await startProxy(endpoint);
+      await using client = connect({ endpoints: [proxy.endpoint], timeouts: { dialMs: 50 } });
+      const losses: boolean[] = [];
+      const run = ({ signal }: Holding): void => {
+        if (losses.length > 0) return;
+        proxy.pause();
+        using _ = vi.spyOn(performance, "now").mockReturnValue(Number.MAX_SAFE_INTEGER);
+        losses.push(signal.aborted);
+      };
+      const endOutage = (error: Error): void => {
+        if (error instanceof QuorateClientError) proxy.resume();
+      };
+      await whileLeader(client, name, run, { ttlSeconds: 6_000, onError: endOutage }).done;
+      expect(losses).toEqual([true]);
+    });
+
     test("waits for a server, with pauses that grow", async () => {
       const { endpoint, name } = current();
       using proxy = await startProxy(endpoint);
