@@ -1,11 +1,13 @@
 /** If these fail, the dashboard's export or import follows other rules than the commands do. */
 import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { beforeEach, expect, test } from "vitest";
 import { readPairs } from "../../src/base/exchange/reader.js";
 import { linesOf, numbered } from "../cli/exchange/site.js";
 import { textAt } from "../embedded/text-at.js";
 import { run } from "../support/fakes/fake-host.js";
+import { tempPathForTest } from "../support/vitest/fixtures.js";
 import { useDashboard } from "./browser.js";
 import { putAll, storedPairs } from "./stored-pairs.js";
 
@@ -30,7 +32,7 @@ async function openExchange() {
   };
 }
 
-test("an export is that of the command, and neither of its files brings back a key that had a lease", async () => {
+test("an export is that of the command, and no file of either brings back a key that had a lease", async () => {
   const client = dashboard.server.client();
   const long = "1\n2".repeat(100);
   await client.kv.put("a", long);
@@ -44,10 +46,16 @@ test("an export is that of the command, and neither of its files brings back a k
   const table = await save("For a spreadsheet");
   await page.getByText("Saved 2 keys, and left out 1 key with a lease").waitFor();
   expect(String(table)).not.toContain("lock");
+  const output = join(await tempPathForTest("export"), "keys.csv");
+  await run(["export", "", `--output=${output}`, `--endpoints=${dashboard.server.endpoint}`], {
+    program: "quorate",
+  });
   await dashboard.server.reset();
-  await choose(command.out);
-  await page.getByText("leaves out 1 key that had a lease").waitFor();
-  await click("Cancel");
+  for (const file of [command.out, readFileSync(output)]) {
+    await choose(file);
+    await page.getByText("leaves out 1 key that had a lease").waitFor();
+    await click("Cancel");
+  }
   await choose(gzipSync(table));
   await page.getByText("None of them exists yet").waitFor();
   await click("Write 2 keys");

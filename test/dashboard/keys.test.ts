@@ -258,6 +258,8 @@ test("an old value is brought back, and a key is renamed, copied and deleted", a
   await question.waitFor({ state: "detached" });
   expect(await textAt(client, "c")).toBe("old");
   await page.getByRole("button", { name: "Delete…" }).click();
+  // A key that a program keeps writing can be deleted too.
+  await client.kv.put("c", "old");
   await question.getByRole("button", { name: "Delete", exact: true }).click();
   // Until the page has read the keys again, the note about the value that is not saved names the key too.
   await page.locator(".entry[aria-label=c]").waitFor({ state: "detached" });

@@ -1,8 +1,10 @@
 import { useState } from "preact/hooks";
 import { bytesText } from "../../../src/base/text/quantities.js";
+import { compare, del } from "../../../src/client/services/operation.js";
 import { readableText, sameBytes, shownKey, utf8 } from "../api/bytes.js";
+import { rpc } from "../api/gateway.js";
 import { useRights } from "../api/rights.js";
-import { copyPair, get, type Pair, writeIfSame } from "../api/store.js";
+import { copyPair, get, type Pair } from "../api/store.js";
 import { Question } from "../parts/dialog.js";
 import { type Draft, setDraft, useDrafts } from "./drafts.js";
 import { mayWriteSome } from "./may-write.js";
@@ -47,11 +49,16 @@ interface KeyQuestionProps extends KeyActionsProps {
   readonly onClose: () => void;
 }
 
-function DeleteQuestion({ pair: { key, value, lease, modRevision }, onChanged, onClose }: KeyQuestionProps) {
+function DeleteQuestion({
+  pair: { key, value, lease, createRevision },
+  onChanged,
+  onClose,
+}: KeyQuestionProps) {
   const hasDraft = useDrafts().values.has(shownKey(key));
   const run = async (): Promise<void> => {
-    if (!(await writeIfSame([{ key, modRevision }], [{ key }])))
-      throw new Error("Somebody has just changed this key, so it was not deleted.");
+    // A condition on its last change would never hold for a key that a program keeps writing.
+    const txn = { compare: [compare(key, "create", "=", BigInt(createRevision))], success: [del(key)] };
+    if (!(await rpc("kv/txn", txn)).succeeded) throw new Error("Somebody else has just deleted this key.");
     setDraft(key, undefined);
     onChanged(undefined);
   };
