@@ -78,7 +78,7 @@ await picture("dashboard-overview", { viewport: screen, colorScheme: "light" }, 
 await picture("dashboard-keys", { viewport: screen, colorScheme: "dark" }, async (page) => {
   await page.keyboard.press("k");
   for (const entry of ["config/", "database"]) await page.getByText(entry, { exact: true }).click();
-  await page.getByRole("heading", { name: "config/database" }).waitFor();
+  await page.getByRole("textbox", { name: "Value", exact: true }).waitFor();
 });
 await picture(
   "dashboard-history",
