@@ -64,6 +64,19 @@ export function testWorkQueue(current: Current): void {
       expect([await near.get("b"), await near.get("c")]).toEqual(["first second", undefined]);
     });
 
+    test("does not complete a job without the operations that the function of its completion returns", async () => {
+      const { queue, count } = await setUp();
+      for (const job of ["one", "list"]) await queue.add(job);
+      const errors: string[] = [];
+      await using _worker = queue.work(
+        (job, { complete }) => complete(() => (job === "one" ? queue.addOperation("next") : [put("a", job)])),
+        { onError: ({ message }) => errors.push(message) },
+      );
+      const refusal = expect.stringContaining("has returned an operation");
+      await expect.poll(() => errors).toEqual([refusal, refusal]);
+      expect(await count("q/jobs/")).toBe(2);
+    });
+
     test("retries later a job that fails or does not decode, and does the others meanwhile", async () => {
       const { near, queue, untilCount } = await setUp();
       const wrong = await queue.add("no JSON");

@@ -1,7 +1,7 @@
 /** The transactions with which a worker claims a job and releases it. `job-keys.ts` says why each of them can be sent again. */
 import { backoffMs } from "../../../base/backoff.js";
 import { utf8Text } from "../../../base/bytes.js";
-import { QuorateClientError } from "../../errors.js";
+import { GrpcCode, QuorateClientError, unsentError } from "../../errors.js";
 import {
   type Compare,
   compare,
@@ -85,7 +85,7 @@ export class Claim {
       const claim = await tx.pair(this.own.key);
       const isOwn = claim?.modRevision === this.own.revision && claim.lease === lease;
       if (!isOwn) return (await tx.pair(idleKey)) !== undefined;
-      await update(tx);
+      refuseOperations(await update(tx));
       for (const key of this.keysOfJob()) tx.delete(key);
       tx.put(idleKey, "", { lease });
       return true;
@@ -156,4 +156,12 @@ export class Claim {
       unknown ?? new RecipeError("not-held", `the claim of job ${this.id} was lost`, follower.lost.reason)
     );
   }
+}
+
+/** Nobody gets the result of a completion's function, so the job would be completed without such a write. Errors: InvalidArgument. */
+function refuseOperations(result: unknown): void {
+  const isOperation = (part: unknown) => (part as Operation | undefined)?.request?.$case !== undefined;
+  if (![result].flat().some(isOperation)) return;
+  const text = "the function of complete() has returned an operation: write with tx.put and tx.delete";
+  throw unsentError(GrpcCode.InvalidArgument, text);
 }
