@@ -77,6 +77,23 @@ export function testWorkQueue(current: Current): void {
       expect(await count("q/jobs/")).toBe(2);
     });
 
+    test("lets a handler complete its job in another way after a completion has failed", async () => {
+      const { near, queue, untilCount } = await setUp();
+      await queue.add("job");
+      const errors: Error[] = [];
+      const soldOut = (tx: Stm): never => {
+        tx.put("paid", "");
+        throw new Error("sold out");
+      };
+      const worker = queue.work(
+        (_job, { complete }) => complete(soldOut).catch(({ message }) => complete(put("failed", message))),
+        { onError: (error) => errors.push(error) },
+      );
+      await untilCount("q/jobs/", 0);
+      await worker.stop();
+      expect([await near.get("paid"), await near.get("failed"), errors]).toEqual([undefined, "sold out", []]);
+    });
+
     test("retries later a job that fails or does not decode, and does the others meanwhile", async () => {
       const { near, queue, untilCount } = await setUp();
       const wrong = await queue.add("no JSON");

@@ -1,5 +1,5 @@
 /** A worker during one session: it claims one job after the other, and passes each to the program's handler. */
-import { GrpcCode, isClientError } from "../../errors.js";
+import { GrpcCode, isClientError, QuorateClientError } from "../../errors.js";
 import type { Codec, Operation, Stm } from "../../index.js";
 import { decodeValue } from "../../values/codec.js";
 import { entryLost, RecipeError, sessionLost } from "../recipe-error.js";
@@ -22,7 +22,8 @@ export interface JobContext {
   /**
    * Completes the job, in one transaction with the given operations, or with the writes of a function as for `client.stm`. It waits
    * during an outage, and also works while the worker stops. Errors: `RecipeError` not-held if the claim was lost, so that nothing was
-   * written; `QuorateClientError`, with `mayHaveBeenApplied` if the session ended before an answer came.
+   * written; `QuorateClientError`, with `mayHaveBeenApplied` if the session ended before an answer came. After an error without an
+   * effect, the handler may call it again.
    */
   readonly complete: {
     (...writes: readonly Operation[]): Promise<void>;
@@ -103,15 +104,19 @@ class Worker<Job, Input> {
     const job = await decodeValue(claim.job, codec);
     let completion: Promise<void> | undefined;
     let mayComplete = true;
+    let hasEnded = false;
     const complete = (...given: readonly Operation[] | readonly [(tx: Stm) => unknown]): Promise<void> => {
-      if (!mayComplete)
+      if (!mayComplete || hasEnded)
         return Promise.reject(new RecipeError("not-held", `job ${claim.id} is no longer open`));
       mayComplete = false;
       const [first] = given;
       const isUpdate = typeof first === "function" && given.length === 1;
       completion = isUpdate ? claim.completeWith(first) : claim.complete(given as readonly Operation[]);
       // The worker awaits it below, also if the handler does not.
-      completion.catch(() => {});
+      completion.catch((error: unknown) => {
+        // After an unknown outcome, another completion would take the success of this one for its own.
+        mayComplete = !(error instanceof QuorateClientError && error.mayHaveBeenApplied);
+      });
       return completion;
     };
     try {
@@ -120,7 +125,7 @@ class Worker<Job, Input> {
       // A handler that sees its signal aborted may return without having done its work.
       if (!signal.aborted) completion ??= claim.complete([]);
     } finally {
-      mayComplete = false;
+      hasEnded = true;
       await completion;
     }
   }
