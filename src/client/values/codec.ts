@@ -63,11 +63,16 @@ export function readerOf<Value>(
   codec: Codec<Value, unknown> | undefined,
 ): (bytes: Uint8Array, context: DecodeContext) => Awaitable<Value> {
   if (codec === undefined) return (bytes) => textOf(bytes) as Value;
-  const { decode, decodeBytes } = formatOf(codec);
+  const { decode, decodeBytes, encode } = formatOf(codec);
   // The decoders of Protocol Buffers would take a second argument for a length.
   if (decodeBytes !== undefined) return (bytes) => decodeBytes(bytes);
   const read = textReaderOf(decode);
-  return (bytes, context) => read(textOf(bytes), context);
+  return (bytes, context) => {
+    const value = read(textOf(bytes), context);
+    // `Number` does not throw. JSON has no NaN, so only a codec with its own format can mean it.
+    if (encode === undefined && Number.isNaN(value)) throw new TypeError("it is not a number");
+    return value;
+  };
 }
 
 /** Decodes the value of a pair, as from a watch or a transaction. Without a codec, it returns the text. Errors: `ValueError`. */

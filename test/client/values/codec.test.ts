@@ -46,6 +46,16 @@ test.each<[string, Codec<{ max: number }>]>([
   expect(onDecodeError.mock.calls).toMatchObject([[{ key: "limits" }]]);
 });
 
+test("a text that is no number is a wrong value for Number, and a live copy keeps the last good one", async () => {
+  await client.put("numbers/max", "50");
+  await using copy = await client.live("numbers/", { codec: Number, onDecodeError: () => {} });
+  await client.put("numbers/max", "5O");
+  await expect(client.get("numbers/max", { codec: Number })).rejects.toMatchObject({ key: "numbers/max" });
+  await copy.fresh();
+  expect(copy.get("max")).toBe(50);
+  expect(await client.get("numbers/max", { codec: { decode: Number, encode: String } })).toBeNaN();
+});
+
 test("an error about a schema has its issues, and the first one in its message", async () => {
   const value = Buffer.from('{"a":[1,"2"]}');
   for (const schema of [z.object({ a: z.array(z.number()) }), v.object({ a: v.array(v.number()) })]) {
