@@ -26,7 +26,7 @@ import { Timelines } from "./services/timelines.js";
 import type { TxnBuilder } from "./services/txn.js";
 import { checkConnectOptions, checkOptions } from "./unknown-options.js";
 import type { KeptLeaseOption, Stm } from "./values/attempt.js";
-import { decodeValue, encodeValue, type WithCodec } from "./values/codec.js";
+import { codecOf, decodeValue, encodeValue, type WithCodec } from "./values/codec.js";
 import { callOptionsOf, runStm } from "./values/stm.js";
 import { Watches, type WatchOptions } from "./watch/watch.js";
 import type { Watcher } from "./watch/watcher.js";
@@ -101,7 +101,8 @@ export class QuorateClient implements AsyncDisposable {
   ): Promise<Value | undefined>;
   get(key: BytesLike, options?: GetValueOptions): Promise<string | undefined>;
   async get(key: BytesLike, options: Partial<WithCodec<unknown>> & GetValueOptions = {}): Promise<unknown> {
-    const { revision, serializable, codec } = options;
+    const codec = codecOf(options);
+    const { revision, serializable } = options;
     const { kvs } = await this.kv.get(key, { ...callOptionsOf(options), revision, serializable });
     return kvs[0] === undefined ? undefined : decodeValue(kvs[0], codec);
   }
@@ -118,7 +119,7 @@ export class QuorateClient implements AsyncDisposable {
     value: unknown,
     options: Partial<WithCodec<unknown>> & PutValueOptions = {},
   ): Promise<PutResult> {
-    return this.kv.put(key, await encodeValue(key, value, options.codec), options);
+    return this.kv.put(key, await encodeValue(key, value, codecOf(options)), options);
   }
 
   /**

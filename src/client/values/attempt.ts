@@ -5,7 +5,7 @@ import { GrpcCode, isClientError, unsentError } from "../errors.js";
 import type { KeyValue, RangeResponse } from "../responses.js";
 import { hasTtl, type LeaseLike, leaseIdOf } from "../services/operation.js";
 import { checkOptions } from "../unknown-options.js";
-import { decodeValue, encodeValue, type WithCodec } from "./codec.js";
+import { codecOf, decodeValue, encodeValue, type WithCodec } from "./codec.js";
 
 export interface KeptLeaseOption {
   /** Attach the key to this lease, or with 0 to none. Default: the key keeps the lease that it has. */
@@ -66,12 +66,13 @@ export class Attempt implements Stm {
     key: BytesLike,
     options: Partial<WithCodec<Value, unknown>> = {},
   ): Promise<Value | undefined> {
+    const codec = codecOf(options);
     checkOptions(options);
     const id = this.idOf(key);
     const written = this.writes.get(id);
     const pair = written === undefined ? (await this.read(id)).kvs[0] : await written;
     if (pair === undefined || !("value" in pair)) return undefined;
-    return decodeValue({ key, value: pair.value }, options.codec);
+    return decodeValue({ key, value: pair.value }, codec);
   }
 
   put(key: BytesLike, value: unknown, options: Partial<WithCodec<unknown>> & KeptLeaseOption = {}): void {
@@ -83,7 +84,7 @@ export class Attempt implements Stm {
       );
     const id = this.idOf(key);
     const lease = options.lease === undefined ? undefined : leaseIdOf(options.lease);
-    const write = encodeValue(key, value, options.codec).then(
+    const write = encodeValue(key, value, codecOf(options)).then(
       (bytes): Write => ({ type: "put", value: bytes, lease }),
     );
     // `plan` reports the error, unless the function throws first.

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { utf8Bytes, utf8Text } from "../../base/bytes.js";
 import { strictText } from "../../base/text/readable-text.js";
 import { type BytesLike, toBytes } from "../bytes.js";
+import { GrpcCode, unsentError } from "../errors.js";
 import { checkedBy, isSchema, type StandardSchema } from "./standard-schema.js";
 import { ValueError } from "./value-error.js";
 
@@ -49,6 +50,20 @@ export type Codec<Value, Input = Value> = Decoder<Value, Input> | Format<Value>;
 
 export interface WithCodec<Value, Input = Value> {
   readonly codec: Codec<Value, Input>;
+}
+
+/**
+ * Returns the codec of a call. A program without types may pass a codec as the options, and would then compute with text: "1" + 1 is "11".
+ * Errors: InvalidArgument.
+ */
+export function codecOf<Value, Input>(options: {
+  readonly codec?: Codec<Value, Input> | undefined;
+}): Codec<Value, Input> | undefined {
+  if (options.codec !== undefined) return options.codec;
+  const { decode, decodeBytes, encode } = options as Partial<Format<Value>>;
+  if (typeof options === "function" || isSchema(options) || (decode ?? decodeBytes ?? encode) !== undefined)
+    throw unsentError(GrpcCode.InvalidArgument, "a codec is an option: pass it as { codec }");
+  return undefined;
 }
 
 /** Returns the function that applies a decoder. Its result is a promise only if the decoder is async. */

@@ -4,6 +4,7 @@ import { expect, test, vi } from "vitest";
 import { z } from "zod";
 import { type Codec, connect, decodeValue, encodeValue, ValueError } from "../../../src/client/index.js";
 import { clientLimits } from "../../../src/client/limits.js";
+import { WorkQueue } from "../../../src/client/recipes/index.js";
 import { startServer } from "../../../src/embedded/testing.js";
 import { forAllTests } from "../../support/vitest/fixtures.js";
 import { startProxy } from "../breaking-proxy.js";
@@ -54,6 +55,22 @@ test("a text that is no number is a wrong value for Number, and a live copy keep
   await copy.fresh();
   expect(copy.get("max")).toBe(50);
   expect(await client.get("numbers/max", { codec: { decode: Number, encode: String } })).toBeNaN();
+});
+
+test.each<[string, unknown]>([
+  ["a function", Number],
+  ["a schema", v.number()],
+  ["the decode of a live copy", { decode: Number }],
+])("%s in place of the options is refused, so that nobody computes with text", async (_, given) => {
+  const options = given as { codec: Codec<number> };
+  const advice = "pass it as { codec }";
+  await client.put("count", "1");
+  await expect(client.update("count", (count = 0) => count + 1, options)).rejects.toThrow(advice);
+  await expect(client.get("count", options)).rejects.toThrow(advice);
+  await expect(client.put("count", 2, options)).rejects.toThrow(advice);
+  await expect(client.stm((tx) => tx.put("count", 2, options))).rejects.toThrow(advice);
+  expect(() => new WorkQueue(client, "counts", options)).toThrow(advice);
+  expect(await client.get("count")).toBe("1");
 });
 
 test("an error about a schema has its issues, and the first one in its message", async () => {

@@ -1,7 +1,7 @@
 /** A queue of jobs that the workers of many processes share. `job-keys.ts` has its keys. */
 import { type CallOptions, type Codec, type Operation, put, type QuorateClient } from "../../index.js";
 import { checkOptions } from "../../unknown-options.js";
-import { encodeValue } from "../../values/codec.js";
+import { codecOf, encodeValue } from "../../values/codec.js";
 import { checkArguments } from "../recipe-error.js";
 import { Task, type TaskOptions } from "../task.js";
 import { type JobKeys, jobKeysOf } from "./job-keys.js";
@@ -35,7 +35,7 @@ export class WorkQueue<Job = string, Input = Job> {
     checkArguments(name);
     checkOptions(options);
     this.keys = jobKeysOf(name);
-    this.codec = options.codec;
+    this.codec = codecOf(options);
   }
 
   /**
