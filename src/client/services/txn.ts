@@ -117,6 +117,7 @@ function checkParts(rule: string, parts: readonly unknown[], field: keyof Compar
 function mistakeOf(part: unknown): string {
   if (Array.isArray(part)) return "an array: spread it with ...";
   if (part instanceof TxnBuilder) return "a transaction: end a nested one with .asOperation()";
-  if (part instanceof Promise) return "a promise: a method of the client sends its own request at once";
+  if (part instanceof Promise)
+    return "a promise: await addOperation(), and use no method of the client, which sends its own request";
   return typeof part === "object" && part !== null ? "another object" : String(part);
 }

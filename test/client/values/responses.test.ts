@@ -89,7 +89,7 @@ withEachServer((client) => {
 test("a transaction says what it got in place of an operation or a condition", async () => {
   await using client = connect({ endpoints: ["127.0.0.1:1"] });
   const mistakes = [
-    [Promise.resolve(), "a promise"],
+    [Promise.resolve(), "a promise: await addOperation()"],
     [[get("k")], "an array"],
     [client.txn(), "asOperation"],
     [undefined, "undefined"],
