@@ -41,6 +41,13 @@ async function run(page: string, start: string, known: Names, ...replaced: Repla
   return (await import(/* @vite-ignore */ file)).run(known);
 }
 
+test("the README's program", async () => {
+  using logged = vi.spyOn(console, "log").mockReturnValue();
+  const { client } = await run("../README.md", "client.put(", {}, ["127.0.0.1:2379", server.endpoint]);
+  await (client as QuorateClient).close();
+  expect(logged.mock.calls).toEqual([["hello"]]);
+});
+
 test("client.md: values and updates", async () => {
   const client = server.client();
   const { limits } = await run("develop/client.md", "z.object", { client, z }, [/.*"zod".*\n/, ""]);
