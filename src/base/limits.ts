@@ -355,8 +355,8 @@ export const limits = {
 
   /** Time between two measurements of the round trip to each member, ms; etcd's. */
   peerProbeMs: 5_000,
-  /** Shortest time between two watermarks to one peer, and between two saves of those received, ms. The manual's 10 s allow for one lost report. */
-  watermarkIntervalMs: 3_000,
+  /** Shortest time between two saves of the peers' watermarks, ms. With `peerProbeMs`, it stays below the manual's 10 s. */
+  watermarkSaveMs: 4_500,
   /** Bytes that wait for one stream of a peer. Raft repeats what is dropped. */
   peerQueueBytesMax: 64 * mib,
   /** Largest frame on a stream, and largest answer to an RPC. The longest one lists the keys of a lease. */

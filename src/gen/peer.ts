@@ -255,20 +255,21 @@ export interface SpaceResponse {
 }
 
 /** See src/core/identity/watermarks.ts. */
-export interface WatermarkRequest {
+export interface Watermark {
   dataId: string;
   term: bigint;
   index: bigint;
 }
 
-export interface WatermarkResponse {
-}
-
 export interface ClockRequest {
+  /** How far the asker has got. Absent from learners, and from release 0.7. */
+  watermark: Watermark | undefined;
 }
 
 export interface ClockResponse {
   nowMs: bigint;
+  /** The same for the member that answers. */
+  watermark: Watermark | undefined;
 }
 
 export interface KnowsRequest {
@@ -2561,12 +2562,12 @@ export const SpaceResponse: MessageFns<SpaceResponse> = {
   },
 };
 
-function createBaseWatermarkRequest(): WatermarkRequest {
+function createBaseWatermark(): Watermark {
   return { dataId: "", term: 0n, index: 0n };
 }
 
-export const WatermarkRequest: MessageFns<WatermarkRequest> = {
-  encode(message: WatermarkRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+export const Watermark: MessageFns<Watermark> = {
+  encode(message: Watermark, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.dataId !== "") {
       writer.uint32(10).string(message.dataId);
     }
@@ -2585,7 +2586,7 @@ export const WatermarkRequest: MessageFns<WatermarkRequest> = {
     return writer;
   },
 
-  decode(input: BinaryReader | Uint8Array, length?: number): WatermarkRequest {
+  decode(input: BinaryReader | Uint8Array, length?: number): Watermark {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
     if (previousRecursionDepth >= 100) {
@@ -2594,7 +2595,7 @@ export const WatermarkRequest: MessageFns<WatermarkRequest> = {
     (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
     try {
       const end = length === undefined ? reader.len : reader.pos + length;
-      const message = createBaseWatermarkRequest();
+      const message = createBaseWatermark();
       while (reader.pos < end) {
         const tag = reader.uint32();
         switch (tag >>> 3) {
@@ -2635,47 +2636,15 @@ export const WatermarkRequest: MessageFns<WatermarkRequest> = {
   },
 };
 
-function createBaseWatermarkResponse(): WatermarkResponse {
-  return {};
-}
-
-export const WatermarkResponse: MessageFns<WatermarkResponse> = {
-  encode(_: WatermarkResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    return writer;
-  },
-
-  decode(input: BinaryReader | Uint8Array, length?: number): WatermarkResponse {
-    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
-    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
-    if (previousRecursionDepth >= 100) {
-      throw new globalThis.Error("protobuf decode recursion limit exceeded");
-    }
-    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
-    try {
-      const end = length === undefined ? reader.len : reader.pos + length;
-      const message = createBaseWatermarkResponse();
-      while (reader.pos < end) {
-        const tag = reader.uint32();
-        switch (tag >>> 3) {
-        }
-        if ((tag & 7) === 4 || tag === 0) {
-          break;
-        }
-        reader.skip(tag & 7);
-      }
-      return message;
-    } finally {
-      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
-    }
-  },
-};
-
 function createBaseClockRequest(): ClockRequest {
-  return {};
+  return { watermark: undefined };
 }
 
 export const ClockRequest: MessageFns<ClockRequest> = {
-  encode(_: ClockRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+  encode(message: ClockRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.watermark !== undefined) {
+      Watermark.encode(message.watermark, writer.uint32(10).fork()).join();
+    }
     return writer;
   },
 
@@ -2692,6 +2661,14 @@ export const ClockRequest: MessageFns<ClockRequest> = {
       while (reader.pos < end) {
         const tag = reader.uint32();
         switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.watermark = Watermark.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2706,7 +2683,7 @@ export const ClockRequest: MessageFns<ClockRequest> = {
 };
 
 function createBaseClockResponse(): ClockResponse {
-  return { nowMs: 0n };
+  return { nowMs: 0n, watermark: undefined };
 }
 
 export const ClockResponse: MessageFns<ClockResponse> = {
@@ -2716,6 +2693,9 @@ export const ClockResponse: MessageFns<ClockResponse> = {
         throw new globalThis.Error("value provided for field message.nowMs of type int64 too large");
       }
       writer.uint32(8).int64(message.nowMs);
+    }
+    if (message.watermark !== undefined) {
+      Watermark.encode(message.watermark, writer.uint32(18).fork()).join();
     }
     return writer;
   },
@@ -2739,6 +2719,14 @@ export const ClockResponse: MessageFns<ClockResponse> = {
             }
 
             message.nowMs = reader.int64() as bigint;
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.watermark = Watermark.decode(reader, reader.uint32());
             continue;
           }
         }
@@ -3915,14 +3903,6 @@ export const PeersDefinition = {
       requestType: SpaceRequest as typeof SpaceRequest,
       requestStream: false,
       responseType: SpaceResponse as typeof SpaceResponse,
-      responseStream: false,
-      options: {},
-    },
-    watermark: {
-      name: "Watermark",
-      requestType: WatermarkRequest as typeof WatermarkRequest,
-      requestStream: false,
-      responseType: WatermarkResponse as typeof WatermarkResponse,
       responseStream: false,
       options: {},
     },

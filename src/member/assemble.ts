@@ -31,7 +31,7 @@ import { peerAnswers } from "./cluster/peer-answers.js";
 import { RolledBackMember } from "./cluster/rolled-back.js";
 import { replaceStalledLeader } from "./cluster/stalled-leader.js";
 import { MemberTimelines } from "./cluster/timelines.js";
-import { reportWatermarks, saveWatermarks } from "./cluster/watermark-reports.js";
+import { keepsItsEntries, saveWatermarks } from "./cluster/watermark-reports.js";
 import type { MemberPeers, PartContext } from "./context.js";
 import { CorruptionChecks } from "./corruption/corruption-checks.js";
 import { Hashes } from "./corruption/hash.js";
@@ -96,7 +96,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   applyPause.onEnd(() => driver.schedule());
   driver.onTick((nowMs) => sessions.tick(nowMs));
   const removed: PeerEvents["removed"] = (peer, url) => void identity.hearRemoval(peer, url).catch(fail);
-  const watermarks = new Watermarks(core.raft.state.log, knownPeers);
+  const watermarks = new Watermarks(core.raft.state.log, knownPeers, () => keepsItsEntries(own, core));
   const linked = { core, driver, knownPeers, watermarks };
   const peers = connect(own, ports, { ...linked, removed, twin: () => identity.stopAsTwin() });
   const context = { ...ports, ...observer, ...linked, log, peers };
@@ -127,7 +127,6 @@ export async function assembleMember<Peers extends MemberPeers>(
   const cluster = new ClusterControl(own, { ...context, leaders, isPaused: (): boolean => intake.isPaused });
   const identity = new ClusterIdentity(own, { ...context, requests });
   const rolledBack = new RolledBackMember(own, { ...context, identity });
-  reportWatermarks(own, context);
   saveWatermarks(context);
   const leaveStalledDisk = (): Promise<void> => monitor.leaveStalledDisk();
   const decisions = new ChangeDecisions(own, { ...context, cluster, requests, keeper, leaveStalledDisk });

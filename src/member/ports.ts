@@ -36,7 +36,7 @@ export interface PeerDeps {
   /** What the log says about a member. */
   readonly member: (member: MemberId) => MemberRecord | undefined;
   readonly knownPeers: KnownPeers;
-  readonly watermarks: Pick<Watermarks, "check">;
+  readonly watermarks: Pick<Watermarks, "check" | "reported" | "hear">;
   /** The feature version that a peer needs (apply/own-requests.ts). */
   readonly logFeatureVersion: () => number;
   /** True while this member follows or is a leader. */

@@ -256,7 +256,6 @@ export const peerCalls: Readonly<Record<PeerPath, "member" | "whoever connects" 
   "/quorate.peer.v1.Peers/Waiting": "not at a member",
   "/quorate.peer.v1.Peers/Knows": "member",
   "/quorate.peer.v1.Peers/Clock": "member",
-  "/quorate.peer.v1.Peers/Watermark": "member",
   "/quorate.peer.v1.Peers/Space": "member",
   "/quorate.peer.v1.Peers/Vitals": "member",
   "/quorate.peer.v1.Peers/NextStore": "member",

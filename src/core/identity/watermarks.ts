@@ -41,6 +41,8 @@ export class Watermarks {
   constructor(
     private readonly log: RaftLog,
     private readonly known: StoredWatermarks,
+    /** False while this member may lose entries without harm. */
+    private readonly keepsEntries: () => boolean,
   ) {
     const stored = known.watermarkOf(known.dataId);
     if (stored !== undefined && this.lacks(stored)) this.lacked = stored;
@@ -52,6 +54,17 @@ export class Watermarks {
     if (memory.installing !== undefined) return undefined;
     const index = Math.min(committed, memory.durableIndex);
     return { dataId: this.known.dataId, index, term: this.log.term(index)! };
+  }
+
+  /** What this member tells its peers. */
+  get reported(): Watermark | undefined {
+    return this.keepsEntries() ? this.own : undefined;
+  }
+
+  /** Takes what a peer has reported. One with this member's data id is a copy, whose watermark says nothing about this log. */
+  hear(watermark: Watermark | undefined): void {
+    if (watermark !== undefined && watermark.dataId !== this.known.dataId)
+      this.known.noteWatermark(watermark);
   }
 
   /**

@@ -35,10 +35,11 @@ interface PeerRpcs {
   readonly vitals: Rpc<undefined, Vitals & { readonly brokenLinks: readonly MemberId[] }>;
   /** Tells the member how much disk space the asker has left. */
   readonly space: Rpc<SpaceReport, undefined>;
-  /** Tells the member how far the asker has got. */
-  readonly watermark: Rpc<Watermark, undefined>;
-  /** The time at the member. Its round trip is measured too. */
-  readonly clock: Rpc<undefined, EpochMs>;
+  /** The time at the member. Its round trip is measured too. Each side may also say how far it has got. */
+  readonly clock: Rpc<
+    Watermark | undefined,
+    { readonly nowMs: EpochMs; readonly watermark?: Watermark | undefined }
+  >;
   /** Sent to the leader by a process that wants to become a member. */
   readonly join: Rpc<JoinRequest, JoinAnswer>;
   /** The leader's callback: has the called process sent the join request with this nonce? */

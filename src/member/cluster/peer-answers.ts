@@ -50,8 +50,10 @@ export function peerAnswers(
     nextStore: ({ id, member }) => deps.stores.sendSoon(id, member),
     vitals: () => ({ ...deps.monitor.vitals(), brokenLinks: cluster.unusableLinks() }),
     space: (report) => void deps.space.hear(report),
-    watermark: (watermark) => void deps.knownPeers.noteWatermark(watermark),
-    clock: () => deps.clock.nowMs(),
+    clock: (watermark) => {
+      deps.watermarks.hear(watermark);
+      return { nowMs: deps.clock.nowMs(), watermark: deps.watermarks.reported };
+    },
     sessions: sessionsAnswer(deps),
     ...deps.selfManaged.answers,
     confirmJoin: () => false,

@@ -47,7 +47,7 @@ const leaseNotFound = (): HttpRefusal => new HttpRefusal(404, "lease not found")
 const protobuf = "application/protobuf";
 
 const tellTime: Endpoint = async (_request, response, deps) => {
-  const now = new Date(await deps.answers.clock(undefined, limits.peerAnswerMsMax));
+  const now = new Date((await deps.answers.clock(undefined, limits.peerAnswerMsMax)).nowMs);
   respond(response, 200, "application/json", `{"OK":true,"Now":"${now.toISOString()}"}\n`);
 };
 

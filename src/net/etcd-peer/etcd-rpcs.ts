@@ -102,7 +102,6 @@ const rpcs: {
   joinFlags: notCapable,
   sessions: notCapable,
   space: notCapable,
-  watermark: notCapable,
   nextStore: notCapable,
   vitals: notCapable,
   clock: async (_request, asking) => {
@@ -110,7 +109,7 @@ const rpcs: {
     const { Now } = JSON.parse(answer.body.toString()) as { readonly Now?: string };
     const nowMs = Date.parse(Now ?? "");
     if (Number.isNaN(nowMs)) throw refused(etcdPaths.probing, answer);
-    return nowMs;
+    return { nowMs };
   },
 };
 

@@ -1,6 +1,7 @@
 /** The origin of a member's data on the wire. */
+import type { Watermark } from "../../core/identity/watermarks.js";
 import type { MemberOrigin } from "../../core/ports/peer-rpcs.js";
-import type { Origin } from "../../gen/peer.js";
+import type { Origin, Watermark as WireWatermark } from "../../gen/peer.js";
 
 export function toWireOrigin({ dataIds, sinceMs, survivors, terms = [], ...same }: MemberOrigin): Origin {
   return {
@@ -29,4 +30,12 @@ export function fromWireOrigin({ dataIds, sinceMs, terms, ...same }: Origin): Me
       checksum,
     })),
   };
+}
+
+export function toWireWatermark(watermark: Watermark | undefined): WireWatermark | undefined {
+  return watermark && { ...watermark, term: BigInt(watermark.term), index: BigInt(watermark.index) };
+}
+
+export function fromWireWatermark(wire: WireWatermark | undefined): Watermark | undefined {
+  return wire && { ...wire, term: Number(wire.term), index: Number(wire.index) };
 }

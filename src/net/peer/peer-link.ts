@@ -8,6 +8,7 @@ import { limits } from "../../base/limits.js";
 import { LoggedReasons } from "../../base/logged-reasons.js";
 import type { LogFields } from "../../base/logger.js";
 import { direct } from "../../core/health/peer-route.js";
+import type { Watermarks } from "../../core/identity/watermarks.js";
 import type { AnswerOf, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
 import type { LinkProblem, Peer, PeerState } from "../../core/ports/peer-transport.js";
 import type { StoreSnapshot } from "../../core/ports/revision-store.js";
@@ -29,6 +30,7 @@ const caller = "transport/peer";
 interface PeerLinkDeps<Other extends Link> extends Omit<LinkDeps, "events" | "nextUrl" | "peer" | "urls"> {
   readonly connect: ConnectPeer;
   readonly relaying: Relays;
+  readonly watermarks: Pick<Watermarks, "reported" | "hear">;
   readonly openOther: OpenOtherLink<Other>;
   readonly events: Pick<LinkEvents, "message" | "unreachable" | "removed">;
   /** The peer has ended its last call to this member. */
@@ -186,7 +188,7 @@ export class PeerLink<Other extends Link> {
     return answer;
   }
 
-  /** Measures how long the peer takes to answer, and compares its clock. */
+  /** Measures how long the peer takes to answer, compares its clock, and exchanges watermarks. */
   async probe(): Promise<void> {
     if (!this.active) return;
     const { clock } = this.deps;
@@ -217,8 +219,12 @@ export class PeerLink<Other extends Link> {
     return this.other ?? this.grpc;
   }
 
-  private askClock(): Promise<number> {
-    return this.ask("clock", undefined, scaledWaitMs(limits.peerProbeMs, this.deps.relaying.timers));
+  private async askClock(): Promise<number> {
+    const { watermarks, relaying } = this.deps;
+    const timeoutMs = scaledWaitMs(limits.peerProbeMs, relaying.timers);
+    const { nowMs, watermark } = await this.ask("clock", watermarks.reported, timeoutMs);
+    watermarks.hear(watermark);
+    return nowMs;
   }
 
   private measure(answer: Promise<unknown>): void {
@@ -275,7 +281,7 @@ export class PeerLink<Other extends Link> {
       this.life = "up";
       this.problem = undefined;
       this.reasons.forget();
-      if (this.roundTripMs === undefined) void this.askClock();
+      this.askClock().catch(() => {});
       logger.info(caller, "peer became active", fields);
       // The start script of Bitnami's image waits for this line.
       logger.info(caller, "established TCP streaming connection with remote peer", this.endsInLog);

@@ -67,7 +67,7 @@ interface PeerLinksDeps<Other extends Link> {
   readonly isRemoved: (id: MemberId) => boolean;
   readonly member: (id: MemberId) => MemberRecord | undefined;
   readonly knownPeers: KnownPeers;
-  readonly watermarks: Pick<Watermarks, "check">;
+  readonly watermarks: Pick<Watermarks, "check" | "reported" | "hear">;
   /** The feature version that a peer needs (core/apply/own-requests.ts). */
   readonly logFeatureVersion: () => number;
   /** True while this member follows or is a leader. */

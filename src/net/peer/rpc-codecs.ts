@@ -20,7 +20,7 @@ import type {
 } from "../../http2/grpc/generated-codec.js";
 import { type GeneratedMessage, generatedCodec } from "../../http2/grpc/generated-codec.js";
 import { joinForm } from "./join-codec.js";
-import { fromWireOrigin, toWireOrigin } from "./origin-codec.js";
+import { fromWireOrigin, fromWireWatermark, toWireOrigin, toWireWatermark } from "./origin-codec.js";
 import { type AllowedCaller, Refusal } from "./peer-check.js";
 
 /** How an RPC and its answer stand in their messages. */
@@ -238,17 +238,15 @@ const forms: {
     fromRequest: (report) => ({ ...report, applied: Number(report.applied) }),
     ...emptyAnswer,
   },
-  watermark: {
-    asker: "member",
-    toRequest: ({ dataId, term, index }) => ({ dataId, term: BigInt(term), index: BigInt(index) }),
-    fromRequest: ({ dataId, term, index }) => ({ dataId, term: Number(term), index: Number(index) }),
-    ...emptyAnswer,
-  },
   clock: {
     asker: "member",
-    ...emptyRequest,
-    toAnswer: (nowMs) => ({ nowMs: BigInt(Math.round(nowMs)) }),
-    fromAnswer: ({ nowMs }) => Number(nowMs),
+    toRequest: (watermark) => ({ watermark: toWireWatermark(watermark) }),
+    fromRequest: ({ watermark }) => fromWireWatermark(watermark),
+    toAnswer: ({ nowMs, watermark }) => ({
+      nowMs: BigInt(Math.round(nowMs)),
+      watermark: toWireWatermark(watermark),
+    }),
+    fromAnswer: ({ nowMs, watermark }) => ({ nowMs: Number(nowMs), watermark: fromWireWatermark(watermark) }),
   },
   join: joinForm,
   confirmJoin: {

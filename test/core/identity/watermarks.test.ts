@@ -16,7 +16,7 @@ function start(record = lineage) {
     term: (index: number) => (index <= 20 ? 3 : undefined),
   };
   const log = new RaftLog(memory as RaftLog["memory"], 1, { unsyncedBytesMax: 0 });
-  return { known, keep, watermarks: new Watermarks(log, known) };
+  return { known, keep, watermarks: new Watermarks(log, known, () => true) };
 }
 
 test.each([

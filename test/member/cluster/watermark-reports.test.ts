@@ -1,68 +1,21 @@
 /** If these fail, the others do not notice an old volume, an idle cluster keeps writing, or a power failure raises a false alarm. */
 import { expect, test } from "vitest";
-import { storeError } from "../../../src/base/etcd/errors.js";
 import { limits } from "../../../src/base/limits.js";
-import { reportWatermarks, saveWatermarks } from "../../../src/member/cluster/watermark-reports.js";
+import { keepsItsEntries, saveWatermarks } from "../../../src/member/cluster/watermark-reports.js";
 
-const intervalMs = limits.watermarkIntervalMs;
-
-/** Member 1 beside member 2. */
-function reporter({ fsync = true, isLearner = false } = {}) {
-  const state = { index: 5, isActive: true, error: undefined as Error | undefined };
-  const sent: number[] = [];
-  let tick = (_nowMs: number): void => {};
-  let nowMs = 0;
-  const progress = new Map([1n, 2n].map((id) => [id, { isLearner }]));
-  const ask = async (_peer: bigint, _rpc: string, { index }: { index: number }) => {
-    sent.push(index);
-    if (state.error) throw state.error;
-  };
-  reportWatermarks({ memberId: 1n, fsync }, {
-    core: { raft: { state: { tracker: { progress } } } },
-    driver: { onTick: (listener: typeof tick) => (tick = listener) },
-    peers: { about: () => state, ask },
-    watermarks: {
-      get own() {
-        return { index: state.index };
-      },
-    },
-  } as never);
-  const pass = async (ms: number): Promise<readonly number[]> => {
-    for (const untilMs = nowMs + ms; nowMs < untilMs; nowMs += 100) await tick(nowMs);
-    return sent.splice(0);
-  };
-  return { state, pass };
-}
-
-test("an idle member reports once, the first write after a pause at once, and further ones after the interval", async () => {
-  const { state, pass } = reporter();
-  expect(await pass(10 * intervalMs)).toEqual([5]);
-  state.index = 6;
-  expect(await pass(100)).toEqual([6]);
-  state.index = 9;
-  expect(await pass(intervalMs - 100)).toEqual([]);
-  expect(await pass(100)).toEqual([9]);
-});
-
-test("a peer gets the report as soon as its link is up", async () => {
-  const { state, pass } = reporter();
-  state.isActive = false;
-  expect(await pass(500)).toEqual([]);
-  state.isActive = true;
-  expect(await pass(100)).toEqual([5]);
-});
+const intervalMs = limits.watermarkSaveMs;
 
 test.each([
-  ["is repeated after a failure", new Error("timed out"), [5, 5, 5]],
-  ["is not repeated to etcd or an earlier release", storeError("NotCapable"), [5]],
-])("a report %s", async (_, error, expected) => {
-  const { state, pass } = reporter();
-  state.error = error;
-  expect(await pass(3 * intervalMs)).toEqual(expected);
+  [{ fsync: true, isLearner: false }, true],
+  [{ fsync: false, isLearner: false }, false],
+  [{ fsync: true, isLearner: true }, false],
+])("a member with %o reports its watermark: %o", ({ fsync, isLearner }, expected) => {
+  const core = { raft: { state: { tracker: { progress: new Map([[1n, { isLearner }]]) } } } };
+  expect(keepsItsEntries({ memberId: 1n, fsync }, core as never)).toBe(expected);
 });
 
-test.each([{ fsync: false }, { isLearner: true }])("a member with %o reports nothing", async (options) => {
-  expect(await reporter(options).pass(intervalMs)).toEqual([]);
+test("a watermark is on its peer's disk within the manual's 10 s", () => {
+  expect(limits.peerProbeMs + intervalMs).toBeLessThan(10_000);
 });
 
 test("the first watermark after a pause is saved at once, and those that follow share one write in each interval", () => {

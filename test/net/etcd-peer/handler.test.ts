@@ -67,7 +67,7 @@ beforeEach(async () => {
       describe: describeCluster,
       renewLeases: ([lease]: readonly bigint[]) => [lease === 5n ? "gone" : lease === 6n ? "notLeader" : 60],
       leaseTimes: () => "gone",
-      clock: () => Date.UTC(2026, 6, 1, 12),
+      clock: () => ({ nowMs: Date.UTC(2026, 6, 1, 12) }),
     },
     logger: silentLogger,
     refusals: new RefusalLog(silentLogger),

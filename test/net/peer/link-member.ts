@@ -194,7 +194,7 @@ export class Member {
       acceptsEtcd: () => true,
       feedsEtcd: () => true,
     };
-    const watermarks = { check: () => undefined };
+    const watermarks = { check: () => undefined, reported: undefined, hear: () => {} };
     const answer = etcdPeerHandler({
       ...common,
       acceptsEtcd: () => true,
@@ -357,7 +357,6 @@ export class Member {
       sizeFile: () => 0,
       sessions: () => ({ sessions: [], authRevision: 0 }),
       joinFlags: () => ({ isAuto: false, token: "" }),
-      watermark: () => undefined,
       space: () => undefined,
       nextStore: async () => false,
       vitals: () => ({
@@ -370,7 +369,7 @@ export class Member {
         degradation: "slowDisk",
         wasDegraded: true,
       }),
-      clock: () => 1_234,
+      clock: () => ({ nowMs: 1_234 }),
     };
   }
 

@@ -104,7 +104,7 @@ test("a member answers a relayed peer that its log does not name yet, until that
 test("a relay gives no rights", async () => {
   const members = await trio();
   const [, two, three] = members;
-  expect(await relayed(members)).toBe(1_234);
+  expect(await relayed(members)).toEqual({ nowMs: 1_234 });
   await expect(relayed(members, "bad")).rejects.toThrow("has other data than before");
   for (const path of [relayPath, "/etcdserverpb.KV/Range"])
     await expect(relayed(members, "1", path)).rejects.toThrow("not relayed");

@@ -51,5 +51,5 @@ test("a relayed call names no process, and is not taken for that of a copy", asy
   });
   const metadata = passedMetadata({ metadata: (key) => sent[key]?.toString() }, 3n);
   const asking = { connect: connectTo(100), metadata, timeoutMs: patienceMs };
-  expect(await askAt([one.url], "clock", undefined, asking)).toBe(1_234);
+  expect(await askAt([one.url], "clock", undefined, asking)).toEqual({ nowMs: 1_234 });
 });

@@ -123,8 +123,6 @@ export class PeerLinks implements Links {
     request: RequestOf<Name>,
     timeoutMs: number,
   ): Promise<AnswerOf<Name>> {
-    // There are no handshakes here. watermark-checks.ts takes each watermark as sent.
-    if (rpc === "watermark") return undefined as AnswerOf<Name>;
     const codec: RpcCodec<RequestOf<Name>, AnswerOf<Name>> = rpcCodecs[rpc];
     const answer: RequestHandler = async ({ answers }, body) => {
       const asked = codec.decodeRequest(body);

@@ -28,7 +28,7 @@ export const withoutWatermarks = [
   beginning("core/identity/lineage.ts", "noteWatermark", "return"),
   beginning("core/identity/lineage.ts", "watermarkOf", "return undefined"),
   beginning("core/identity/watermarks.ts", "check", "return undefined"),
-  beginning("member/cluster/watermark-reports.ts", "reportWatermarks", "return"),
+  beginning("member/cluster/watermark-reports.ts", "keepsItsEntries", "return false"),
 ];
 
 /** Returns a CommonJS module, whose global `plantedBug` turns on one of `bugs`. Rejects if an edit no longer matches. */
