@@ -111,3 +111,21 @@ test("Search in the audit log asks again, also for the same query", async () => 
   await page.getByRole("button", { name: "Search", exact: true }).click();
   await page.getByRole("cell", { name: "second" }).waitFor();
 });
+
+test("a role gets all keys only by choice, and the page says when a grant replaces a permission", async () => {
+  const { auth } = dashboard.server.client();
+  await auth.roleAdd("shop");
+  await auth.roleGrantPermission("shop", "readwrite", "shop/", { prefix: true });
+  const page = await dashboard.open("users");
+  const button = (name: string) => page.getByRole("button", { name, exact: true });
+  await button("Grant…").press("Enter");
+  expect(await button("Grant").isDisabled()).toBe(true);
+  await page.keyboard.type("shop/");
+  await page.getByText("shop already reads and writes shop/…. The new permission replaces").waitFor();
+  await button("Replace the permission").click();
+  await page.getByText("reads shop/…", { exact: true }).waitFor();
+  await button("Grant…").click();
+  await page.getByText("All keys", { exact: true }).click();
+  await button("Grant").click();
+  await page.getByText("reads all keys").waitFor();
+});

@@ -1,6 +1,7 @@
 /** Roles and their permissions. */
 import { useState } from "preact/hooks";
 import { Permission_Type } from "../../../src/gen/auth.js";
+import { sameBytes } from "../api/bytes.js";
 import { rpc } from "../api/gateway.js";
 import { Choice } from "../parts/choice.js";
 import { AskFirst, Question } from "../parts/dialog.js";
@@ -24,6 +25,8 @@ const accessTexts: Readonly<Record<Access, string>> = {
   WRITE: "writes",
   READWRITE: "reads and writes",
 };
+
+const scopes = { prefix: "A prefix", key: "One key", all: "All keys" } as const;
 
 export function RoleCard({ data, readOnly, onChanged }: UsersCardProps) {
   const holders = ({ name }: Role): readonly User[] => data.users.filter(({ roles }) => roles.includes(name));
@@ -110,16 +113,22 @@ function Grant(props: RoleProps) {
 
 function GrantForm({ role, onChanged, onClose }: RoleProps & { readonly onClose: () => void }) {
   const [access, setAccess] = useState<Access>("READ");
-  const [key, setKey] = useState("");
-  const [isPrefix, setPrefix] = useState(true);
+  const [scope, setScope] = useState<keyof typeof scopes>("prefix");
+  const [text, setText] = useState("");
+  // An empty field must not stand for all keys: a second press of Enter would grant them.
+  const isMissing = scope !== "all" && text === "";
+  const range = rangeFor(scope === "all" ? "" : text, scope !== "key");
+  // A role has one permission for each range.
+  const replaced = role.permissions.find(
+    ({ key, end }) => !isMissing && sameBytes(key, range.key) && sameBytes(end, range.end),
+  );
   return (
     <Question
       title={`Grant a permission to ${role.name}`}
-      action="Grant"
-      isHarmless
-      isBlocked={key === "" && !isPrefix}
+      action={replaced ? "Replace the permission" : "Grant"}
+      isHarmless={replaced === undefined}
+      isBlocked={isMissing || replaced?.access === access}
       run={async () => {
-        const range = rangeFor(key, isPrefix);
         const perm = { permType: Permission_Type[access], key: range.key, rangeEnd: range.end };
         await rpc("auth/role/grant", { name: role.name, perm });
         onChanged();
@@ -128,18 +137,19 @@ function GrantForm({ role, onChanged, onClose }: RoleProps & { readonly onClose:
     >
       <div class="form">
         <Choice label="Access" options={accessTexts} value={access} onChange={setAccess} />
-        <label class="field">
-          {isPrefix ? "Keys that begin with (empty: all keys)" : "The key"}
-          <input value={key} onInput={({ currentTarget }) => setKey(currentTarget.value)} />
-        </label>
-        <label class="row">
-          <input
-            type="checkbox"
-            checked={!isPrefix}
-            onChange={({ currentTarget }) => setPrefix(!currentTarget.checked)}
-          />
-          Only this key
-        </label>
+        <Choice label="Applies to" options={scopes} value={scope} onChange={setScope} />
+        {scope !== "all" && (
+          <label class="field">
+            {scope === "prefix" ? "Keys that begin with" : "The key"}
+            <input value={text} onInput={({ currentTarget }) => setText(currentTarget.value)} />
+          </label>
+        )}
+        {replaced && (
+          <p>
+            {role.name} already {accessTexts[replaced.access]} <code>{keysText(replaced)}</code>.{" "}
+            {replaced.access !== access && <strong>The new permission replaces that one.</strong>}
+          </p>
+        )}
       </div>
     </Question>
   );
