@@ -28,6 +28,15 @@ test("no button locks everybody out, also if root was added without a password",
   for (const user of ["root", "ops"]) await auth.userGrantRole(user, "root");
   const page = await dashboard.visit(`${server.endpoint}/dashboard/#users`);
   const button = (name: string) => page.getByRole("button", { name, exact: true });
+  const inRow = (user: string, name: string) =>
+    page.getByRole("row", { name: new RegExp(`^${user} `) }).getByRole("button", { name });
+  await page.route(/user\/add/, (route) => route.abort());
+  await inRow("ops", "Password…").click();
+  await typePassword(page, "ops's");
+  await button("Change the password").click();
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+  expect((await auth.userGet("ops")).roles).toEqual(["root"]);
+
   await button("Enable authentication…").click();
   expect(await button("Enable").isDisabled()).toBe(true);
   await typePassword(page, "secret", "secert");
@@ -35,14 +44,16 @@ test("no button locks everybody out, also if root was added without a password",
   expect(await button("Enable").isDisabled()).toBe(true);
   await typePassword(page, "secret");
   await page.keyboard.press("Enter");
+  // A second attempt completes one that has failed half-way.
+  await page.getByRole("dialog").getByText("The member does not answer").waitFor();
+  await page.unrouteAll();
+  await page.keyboard.press("Enter");
   await page.getByText("Users must log in").waitFor();
   const asRoot = server.client({ auth: { user: "root", password: "secret" } });
   expect((await asRoot.auth.userList()).users).toEqual(["app", "ops", "root"]);
 
   await button("Log out root").click();
-  await logIn(page, "ops", "o");
-  const inRow = (user: string, name: string) =>
-    page.getByRole("row", { name: new RegExp(`^${user} `) }).getByRole("button", { name });
+  await logIn(page, "ops");
   for (const user of ["root", "ops"]) {
     await inRow(user, "Roles…").click();
     expect([await page.getByRole("checkbox").isDisabled(), await inRow(user, "Delete…").count()]).toEqual([

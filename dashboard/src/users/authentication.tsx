@@ -1,11 +1,11 @@
 /** Says if users count at all, and switches that. */
-import { findSession, logIn, rpc } from "../api/gateway.js";
+import { useState } from "preact/hooks";
+import { findSession, GatewayError, logIn, rpc } from "../api/gateway.js";
 import { AskFirst, Question } from "../parts/dialog.js";
-import { DialogButton } from "../parts/dialog-button.js";
 import { Notice } from "../parts/states.js";
-import { setPasswordWithoutLogin, useNewPassword } from "./password.js";
+import { useNewPassword } from "./password.js";
 import type { UsersCardProps } from "./roles.js";
-import { root } from "./users-data.js";
+import { root, type User } from "./users-data.js";
 
 export function Authentication({ data: { isEnabled, users }, readOnly, onChanged }: UsersCardProps) {
   const disable = async (): Promise<void> => {
@@ -13,7 +13,9 @@ export function Authentication({ data: { isEnabled, users }, readOnly, onChanged
     await findSession();
     onChanged();
   };
-  const hasRoot = users.some(({ name, roles }) => name === root && roles.includes(root));
+  // The form outlasts root, which it deletes for a moment.
+  const [enabling, setEnabling] = useState<User>();
+  const rootUser = users.find(({ name, roles }) => name === root && roles.includes(root));
   return (
     <Notice kind={isEnabled ? "good" : "warn"}>
       <div class="row">
@@ -21,7 +23,7 @@ export function Authentication({ data: { isEnabled, users }, readOnly, onChanged
           {isEnabled
             ? "Users must log in."
             : "Authentication is off: whoever reaches a member may read and change everything."}
-          {!isEnabled && !hasRoot && " To change that, first add the user root with the role root."}
+          {!isEnabled && !rootUser && " To change that, first add the user root with the role root."}
         </span>
         {!readOnly && isEnabled && (
           <AskFirst
@@ -37,27 +39,30 @@ export function Authentication({ data: { isEnabled, users }, readOnly, onChanged
             </p>
           </AskFirst>
         )}
-        {!readOnly && !isEnabled && hasRoot && (
-          <DialogButton label="Enable authentication…">
-            {(onClose) => <EnableForm {...{ onChanged, onClose }} />}
-          </DialogButton>
+        {!readOnly && !isEnabled && rootUser && (
+          <button type="button" onClick={() => setEnabling(rootUser)}>
+            Enable authentication…
+          </button>
+        )}
+        {enabling && (
+          <EnableForm rootUser={enabling} onChanged={onChanged} onClose={() => setEnabling(undefined)} />
         )}
       </div>
     </Notice>
   );
 }
 
-/** A member checks no password while authentication is off, and afterwards it is too late. So the form sets the one that it logs in with. */
-function EnableForm({
-  onChanged,
-  onClose,
-}: {
+interface EnableFormProps {
+  readonly rootUser: User;
   readonly onChanged: () => void;
   readonly onClose: () => void;
-}) {
+}
+
+/** A member checks no password while authentication is off, and afterwards it is too late. So the form sets the one that it logs in with. */
+function EnableForm({ rootUser, onChanged, onClose }: EnableFormProps) {
   const { fields, password = "" } = useNewPassword("Password of root");
   const run = async (): Promise<void> => {
-    await setPasswordWithoutLogin(root, password);
+    await ensurePassword(rootUser, password);
     await rpc("auth/enable", {});
     await logIn(root, password);
     onChanged();
@@ -80,4 +85,20 @@ function EnableForm({
       <div class="form">{fields}</div>
     </Question>
   );
+}
+
+/**
+ * A user that was added without a password accepts a new one and keeps none, and no call tells such a user from others. So this adds the user
+ * again. After an error, a second call does the rest. Errors: GatewayError.
+ */
+async function ensurePassword({ name, roles }: User, password: string): Promise<void> {
+  try {
+    // A password that the member refuses must not cost the user.
+    await rpc("auth/user/changepw", { name, password });
+    await rpc("auth/user/delete", { name });
+  } catch (error) {
+    if (!(error instanceof GatewayError && error.failure === "UserNotFound")) throw error;
+  }
+  await rpc("auth/user/add", { name, password });
+  for (const role of roles) await rpc("auth/user/grant", { user: name, role });
 }

@@ -38,19 +38,6 @@ export function PasswordField({ label, value, onChange }: PasswordFieldProps) {
   );
 }
 
-/**
- * Makes sure that a user can log in with this password, while authentication is off and no login can show it. A user that was added without a
- * password accepts a new one and keeps none, and no call tells such a user from others. So this adds the user again. Errors: GatewayError.
- */
-export async function setPasswordWithoutLogin(name: string, password: string): Promise<void> {
-  const { roles } = await rpc("auth/user/get", { name });
-  // A password that the member refuses must not cost the user.
-  await rpc("auth/user/changepw", { name, password });
-  await rpc("auth/user/delete", { name });
-  await rpc("auth/user/add", { name, password });
-  for (const role of roles) await rpc("auth/user/grant", { user: name, role });
-}
-
 interface PasswordFormProps {
   readonly name: string;
   /** True if authentication is on. */
@@ -64,6 +51,7 @@ export function PasswordForm({ name, isEnabled, onChanged, onClose }: PasswordFo
   const isOwn = useRights().user === name;
   const change = async (): Promise<void> => {
     await rpc("auth/user/changepw", { name, password });
+    if (!isEnabled) return;
     // The change has ended the user's tokens.
     await (isOwn ? logIn : checkPassword)(name, password).catch((error: unknown) => {
       if (!(error instanceof GatewayError && error.serverText.includes("authentication failed"))) throw error;
@@ -72,7 +60,7 @@ export function PasswordForm({ name, isEnabled, onChanged, onClose }: PasswordFo
       );
     });
   };
-  const run = () => (isEnabled ? change() : setPasswordWithoutLogin(name, password)).finally(onChanged);
+  const run = () => change().finally(onChanged);
   return (
     <Question
       title={`New password for ${name}`}
@@ -81,6 +69,11 @@ export function PasswordForm({ name, isEnabled, onChanged, onClose }: PasswordFo
       {...{ run, onClose }}
     >
       <p>Programs with the old password lose their access at once.</p>
+      {!isEnabled && (
+        <p class="quiet">
+          A user that was added without a password keeps none. To give it one, delete it and add it again.
+        </p>
+      )}
       <div class="form">{fields}</div>
     </Question>
   );
