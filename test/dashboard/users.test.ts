@@ -140,3 +140,21 @@ test("a role gets all keys only by choice, and the page says when a grant replac
   await button("Grant").click();
   await page.getByText("reads all keys").waitFor();
 });
+
+test("saving the roles of a user does not give back one that somebody has taken away meanwhile", async () => {
+  const { auth } = dashboard.server.client();
+  await auth.roleAdd("guest");
+  await auth.userAdd("leaver", { noPassword: true });
+  await auth.userGrantRole("leaver", "root");
+  const page = await dashboard.open("");
+  await page.clock.install();
+  await page.getByRole("link", { name: "Users" }).click();
+  await page.getByRole("button", { name: "Roles…" }).click();
+  await auth.userRevokeRole("leaver", "root");
+  await page.clock.fastForward(10_000);
+  await page.getByText("none: it may do nothing").waitFor();
+  await page.getByRole("checkbox", { name: "guest" }).check();
+  await page.getByRole("button", { name: "Save" }).click();
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+  expect((await auth.userGet("leaver")).roles).toEqual(["guest"]);
+});

@@ -45,7 +45,12 @@ function NewUserForm({ roles, onChanged, onClose }: FormProps & { readonly roles
         </label>
         <PasswordField label="Password" value={password} onChange={setPassword} />
         <p class="quiet">Without a password, the user logs in with a client certificate of this name.</p>
-        <RoleChoice {...{ roles, chosen }} onChange={setChosen} />
+        <RoleChoice
+          {...{ roles, chosen }}
+          onChange={(role, isChosen) =>
+            setChosen(isChosen ? [...chosen, role] : chosen.filter((other) => other !== role))
+          }
+        />
       </div>
     </Question>
   );
@@ -56,7 +61,7 @@ interface RoleChoiceProps {
   readonly chosen: readonly string[];
   /** The role root cannot be taken away. */
   readonly staysAdmin?: boolean;
-  readonly onChange: (chosen: readonly string[]) => void;
+  readonly onChange: (role: string, isChosen: boolean) => void;
 }
 
 function RoleChoice({ roles, chosen, staysAdmin = false, onChange }: RoleChoiceProps) {
@@ -71,9 +76,7 @@ function RoleChoice({ roles, chosen, staysAdmin = false, onChange }: RoleChoiceP
             type="checkbox"
             checked={chosen.includes(name)}
             disabled={staysAdmin && name === root}
-            onChange={({ currentTarget: { checked } }) =>
-              onChange(checked ? [...chosen, name] : chosen.filter((other) => other !== name))
-            }
+            onChange={({ currentTarget }) => onChange(name, currentTarget.checked)}
           />
           {name}
           {name === root && (
@@ -101,7 +104,9 @@ export function ChangeRoles(props: UserProps) {
 }
 
 function RolesForm({ user, roles, staysAdmin, onChanged, onClose }: UserProps & FormProps) {
-  const [chosen, setChosen] = useState(user.roles);
+  // Only the boxes that were clicked count, so Save does not revert what somebody else changes meanwhile.
+  const [clicked, setClicked] = useState<ReadonlyMap<string, boolean>>(new Map());
+  const chosen = [...new Set([...user.roles, ...clicked.keys()])].filter((role) => clicked.get(role) ?? true);
   const granted = chosen.filter((role) => !user.roles.includes(role));
   const revoked = user.roles.filter((role) => !chosen.includes(role));
   const change = async (): Promise<void> => {
@@ -117,7 +122,10 @@ function RolesForm({ user, roles, staysAdmin, onChanged, onClose }: UserProps & 
       run={() => change().finally(onChanged)}
       onClose={onClose}
     >
-      <RoleChoice {...{ roles, chosen, staysAdmin }} onChange={setChosen} />
+      <RoleChoice
+        {...{ roles, chosen, staysAdmin }}
+        onChange={(role, isChosen) => setClicked(new Map(clicked).set(role, isChosen))}
+      />
       {revoked.length > 0 && (
         <p>
           Programs that log in as {user.name} <strong>lose at once</strong> what {revoked.join(", ")} allows.
