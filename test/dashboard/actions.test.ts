@@ -83,6 +83,16 @@ test("a lock links to its holder's lease, and only the holder that was shown is 
   await Promise.all(sessions.map((session) => session.close()));
 });
 
+test("Release names the key that it deletes, and warns if that may be data", async () => {
+  const client = dashboard.server.client();
+  const { ID } = await client.leases.grant(600);
+  await client.kv.put("job/settings", "1");
+  await client.kv.put(`job/${ID.toString(16)}`, "", { lease: ID });
+  const page = await dashboard.open("locks");
+  await button(page, "Release…").click();
+  expect(await page.getByRole("dialog").innerText()).toMatch(/job\/settings.*may be ordinary data/s);
+});
+
 test("a group is added with the keyboard alone, is not held while idle, and cannot be added twice", async () => {
   const { kv } = dashboard.server.client();
   const page = await dashboard.open("reboots");

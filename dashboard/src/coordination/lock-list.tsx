@@ -1,4 +1,5 @@
 import { useState } from "preact/hooks";
+import { shownKey } from "../api/bytes.js";
 import { usePolled } from "../api/polled.js";
 import { useRights } from "../api/rights.js";
 import type { Pair } from "../api/store.js";
@@ -162,10 +163,18 @@ function Release(props: ReleaseProps) {
       onClose={props.onClose}
     >
       <p>
-        The key of the holder ({listOf(queue.holders)}) is deleted, and the next waiter gets the lock.{" "}
+        The holder's key <code>{shownKey(pair.key)}</code> ({listOf(queue.holders)}) is deleted, and the next
+        waiter gets the lock.{" "}
         <strong>If the holder still runs, it may not notice, and two programs then work at once.</strong>
       </p>
-      <p>The lease and its other keys stay.</p>
+      {pair.lease === "0" ? (
+        <p>
+          <strong>This key may be ordinary data.</strong> It blocks the lock because it is the oldest one
+          below that name.
+        </p>
+      ) : (
+        <p>The lease and its other keys stay.</p>
+      )}
     </Question>
   );
 }
