@@ -35,7 +35,7 @@ function caches(): readonly { readonly path: string; readonly ino: number; reado
 test.each([
   ["etcdctl", "version"],
   ["etcd", "--version"],
-])("%s saves its code once, and again if V8 rejects it", async (name, argument) => {
+])("%s saves its code once, and again if it is cut off or damaged", async (name, argument) => {
   const start = async () => expect(await run(at(`bin/${name}`), argument)).toMatch(/^etcd\w* version: /i);
   await start();
   const saved = caches();
@@ -47,6 +47,11 @@ test.each([
   await start();
   await start();
   expect(caches()[0]!.size).toBeGreaterThan(saved[0]!.size / 2);
+
+  const damaged = readFileSync(saved[0]!.path).fill(0, 8_192, 65_536);
+  writeFileSync(saved[0]!.path, damaged);
+  await start();
+  expect(readFileSync(saved[0]!.path).equals(damaged)).toBe(false);
 });
 
 test("a changed program of the same length does not run the old code", async () => {

@@ -9,14 +9,17 @@
 import { existsSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Script } from "node:vm";
+import { crc32 } from "node:zlib";
 import { cacheDirectory } from "./cache-directory.js";
 import { programFile } from "./load-program.js";
 
 /** A command's cache has about 1 MB and the server's 8 MB. This holds all that two installations commonly use. */
 const userCacheBytesMax = 64 * 1024 * 1024;
+/** A user's cache ends with a CRC-32 of its code. V8 verifies no checksum, and crashes on damaged code. */
+const checksumBytes = 4;
 
 export interface CodeCache {
-  /** Undefined if nobody has written it yet. */
+  /** Undefined if nobody has written it yet, or if it is damaged. */
   readonly code: Buffer | undefined;
   /** The file in the user's cache directory. Undefined if the cache is the build's, or if there is no such directory. */
   readonly userFile: string | undefined;
@@ -34,7 +37,7 @@ export function findCodeCache(bundleFile: string, use: string): CodeCache {
     // V8 checks only the length of a program, so the name must change with its content.
     const name = [use, node, versionOf(process.execPath), versionOf(programFile(bundleFile))].join("-");
     const userFile = join(directory, `${name}.code`);
-    return { code: existsSync(userFile) ? readFileSync(userFile) : undefined, userFile };
+    return { code: existsSync(userFile) ? intactCode(readFileSync(userFile)) : undefined, userFile };
   } catch {
     return { code: undefined, userFile: undefined };
   }
@@ -45,8 +48,9 @@ export async function saveCodeCache(userFile: string, script: Script): Promise<v
   try {
     const code = script.createCachedData();
     const { replaceFile } = await import("../../storage/replace-file.js");
-    // V8 verifies no checksum, so the file must be whole after a crash, and while other processes save it too.
-    await replaceFile(userFile, code, { unfinished: `${userFile}.${crypto.randomUUID()}` });
+    const content = Buffer.concat([code, checksumOf(code)]);
+    // Other processes may save the file at the same time.
+    await replaceFile(userFile, content, { unfinished: `${userFile}.${crypto.randomUUID()}` });
     removeOldest(dirname(userFile));
   } catch {
     // The next run tries again.
@@ -60,6 +64,17 @@ export function discardCodeCache(userFile: string): void {
   } catch {
     // Another process has removed it.
   }
+}
+
+function intactCode(content: Buffer): Buffer | undefined {
+  const code = content.subarray(0, -checksumBytes);
+  return checksumOf(code).equals(content.subarray(-checksumBytes)) ? code : undefined;
+}
+
+function checksumOf(code: Buffer): Buffer {
+  const checksum = Buffer.alloc(checksumBytes);
+  checksum.writeUInt32LE(crc32(code));
+  return checksum;
 }
 
 /** Changes whenever the file is written or replaced. No program can set the time of the last change, as npm does that of the last write. */
