@@ -1,7 +1,7 @@
 /** The dashboard of real processes. If these fail, the page stays green while its member is dead, or cannot repair the cluster. */
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
-import { startServer, type TestServer } from "../../src/embedded/testing.js";
+import { startCluster, startServer, type TestServer } from "../../src/embedded/testing.js";
 import { freePorts } from "../support/network/ports.js";
 import { ProcessCluster } from "../support/processes/process-cluster.js";
 import { requireOurBinary } from "../support/processes/server-binary.js";
@@ -124,4 +124,24 @@ test("a client certificate logs in at all members, also while the serving one is
   for (const at of [1, 2]) await cluster.kill(at);
   await page.getByText("The page reaches no other member").waitFor();
   await page.getByText("These data are old").waitFor();
+});
+
+test("the page does not continue through another cluster that has got the address of a member", async () => {
+  await using cluster = await startCluster({ members: 2, flags: { enableDashboard: true } });
+  const [serving, gone] = cluster.members;
+  const settings = async () => (await fetch(`${serving!.endpoint}/dashboard/settings`)).text();
+  await expect.poll(settings).toContain(gone!.endpoint);
+  const page = await dashboard.visit(`${serving!.endpoint}/dashboard/#keys`);
+  await page.getByText("No keys", { exact: true }).waitFor();
+  await gone!.kill();
+  await using _stranger = await startServer({
+    enableDashboard: true,
+    cors: serving!.endpoint,
+    listenClientUrls: gone!.endpoint,
+    advertiseClientUrls: gone!.endpoint,
+  });
+  await serving!.kill();
+  expect(await page.getByRole("alert").filter({ hasText: "served this page" }).innerText()).toContain(
+    "reaches no other member",
+  );
 });

@@ -5,7 +5,7 @@
 import { pause } from "../../../src/base/timers.js";
 import { Observed } from "./observed.js";
 import { answerMsMax, fetchFromMember, meetMembers } from "./other-members.js";
-import { refreshSettings, settings } from "./settings.js";
+import { refreshSettings, type Settings, settings } from "./settings.js";
 
 interface Connection {
   /** The URL of the member that gets the calls; empty for the serving member. */
@@ -77,8 +77,11 @@ async function probe(): Promise<void> {
 
 function firstToAnswer(endpoints: readonly string[]): Promise<string | undefined> {
   const asked = endpoints.map(async (endpoint) => {
-    const { ok } = await fetchFromMember(endpoint, "/version", {}, AbortSignal.timeout(answerMsMax));
-    if (!ok) throw new Error("refused");
+    const signal = AbortSignal.timeout(answerMsMax);
+    const response = await fetchFromMember(endpoint, "/dashboard/settings", {}, signal);
+    const { clusterId } = (await response.json()) as Settings;
+    // Another cluster may have got the address of a member that is down.
+    if (clusterId !== settings().clusterId) throw new Error("a member of another cluster");
     return endpoint;
   });
   return Promise.any(asked).catch(() => undefined);

@@ -1,7 +1,8 @@
 /** What the serving member says about this page and its connection (src/extensions/dashboard/pages.ts). */
 
-interface Settings {
+export interface Settings {
   readonly readOnly: boolean;
+  readonly clusterId: string;
   /** The id of the serving member, in decimal digits. */
   readonly memberId: string;
   /** The client URLs of the other voting members. */

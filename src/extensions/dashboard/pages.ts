@@ -66,9 +66,10 @@ export function dashboardEndpoints(
 }
 
 /** The page continues at another voter if this member falls silent. Its policy has these URLs too, and the metrics have the id. */
-function membersOf({ memberId, cluster }: Member) {
+function membersOf({ clusterId, memberId, cluster }: Member) {
   const others = cluster.members().filter(({ id, isLearner }) => id !== memberId && !isLearner);
   return {
+    clusterId: String(clusterId),
     memberId: String(memberId),
     otherUrls: others.flatMap(({ clientUrls }) => clientUrls.filter(isWebOrigin)),
   };
