@@ -121,7 +121,9 @@ test("a client certificate logs in at all members, also while the serving one is
   cluster.signal(0, "SIGSTOP");
   await page.getByText(/continues through m[23]/).waitFor();
   await page.getByText("Fault tolerance: 0").waitFor();
-  for (const at of [1, 2]) await cluster.kill(at);
+  await cluster.kill(1);
+  await page.getByText("What this page shows may be old").waitFor();
+  await cluster.kill(2);
   await page.getByText("The page reaches no other member").waitFor();
   await page.getByText("These data are old").waitFor();
 });
@@ -144,4 +146,19 @@ test("the page does not continue through another cluster that has got the addres
   expect(await page.getByRole("alert").filter({ hasText: "served this page" }).innerText()).toContain(
     "reaches no other member",
   );
+});
+
+test("the tree of keys is marked as old while its member is cut off from the others", async () => {
+  await using cluster = await startCluster({ members: 3, flags: { enableDashboard: true } });
+  const alone = cluster.members.find(({ isLeader }) => !isLeader)!;
+  const others = cluster.members.filter((member) => member !== alone);
+  const page = await dashboard.visit(`${alone.endpoint}/dashboard/#keys`);
+  await page.getByText("No keys", { exact: true }).waitFor();
+  cluster.partition([alone], others);
+  await cluster.leader!.client().kv.put("unseen", "1");
+  const notice = page.getByText("What this page shows may be old");
+  await notice.waitFor();
+  cluster.heal();
+  await page.getByRole("button", { name: "unseen" }).waitFor();
+  await notice.waitFor({ state: "detached" });
 });

@@ -14,6 +14,8 @@ interface Connection {
   readonly silentId?: string;
   /** True if no member answers. */
   readonly isCutOff?: true;
+  /** True while the member that gets the calls learns of no changes. It still answers some reads, and its watches stay open. */
+  readonly isLeaderless?: boolean;
 }
 
 const probeIntervalMs = 1_000;
@@ -56,33 +58,33 @@ export async function untilVisible(): Promise<void> {
 async function probe(): Promise<void> {
   const startedMs = performance.now();
   if ((await refreshSettings()) || heardAtMs > startedMs) {
-    connection.set({ endpoint: "" });
+    connection.set({ endpoint: "", isLeaderless: settings().isLeaderless });
     return;
   }
   const { memberId: silentId, otherUrls } = settings();
   const { endpoint: present } = connection.value;
-  const endpoint =
+  const other =
     (await firstToAnswer(otherUrls.filter((url) => url === present))) ??
     (await firstToAnswer(otherUrls.filter((url) => url !== present)));
-  if (endpoint === undefined) {
+  if (other === undefined) {
     connection.set({ endpoint: present, silentId, isCutOff: true });
     return;
   }
-  connection.set({ endpoint, silentId });
-  if (endpoint === present) return;
+  connection.set({ ...other, silentId });
+  if (other.endpoint === present) return;
   const old = abandoned;
   abandoned = new AbortController();
   old.abort();
 }
 
-function firstToAnswer(endpoints: readonly string[]): Promise<string | undefined> {
+function firstToAnswer(endpoints: readonly string[]): Promise<Connection | undefined> {
   const asked = endpoints.map(async (endpoint) => {
     const signal = AbortSignal.timeout(answerMsMax);
     const response = await fetchFromMember(endpoint, "/dashboard/settings", {}, signal);
-    const { clusterId } = (await response.json()) as Settings;
+    const { clusterId, isLeaderless } = (await response.json()) as Settings;
     // Another cluster may have got the address of a member that is down.
     if (clusterId !== settings().clusterId) throw new Error("a member of another cluster");
-    return endpoint;
+    return { endpoint, isLeaderless };
   });
   return Promise.any(asked).catch(() => undefined);
 }

@@ -5,6 +5,8 @@ export interface Settings {
   readonly clusterId: string;
   /** The id of the serving member, in decimal digits. */
   readonly memberId: string;
+  /** True while the member has no leader, or cannot reach it. */
+  readonly isLeaderless: boolean;
   /** The client URLs of the other voting members. */
   readonly otherUrls: readonly string[];
   /** The browser has shown a client certificate. */

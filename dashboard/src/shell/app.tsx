@@ -4,7 +4,7 @@ import { LoggedIn, RequireLogIn } from "./log-in.js";
 import { Navigation } from "./navigation.js";
 import { panelAt, panelOfLetter } from "./panels.js";
 import { Shortcuts } from "./shortcuts.js";
-import { SilentMember } from "./silent-member.js";
+import { LeaderlessMember, SilentMember } from "./silent-member.js";
 
 export function App({ readOnly }: { readonly readOnly: boolean }) {
   const [panel, setPanel] = useState(() => panelAt(location.hash));
@@ -48,6 +48,7 @@ export function App({ readOnly }: { readonly readOnly: boolean }) {
       <Navigation current={panel} onShortcuts={() => setShowsShortcuts(true)} />
       <main ref={main}>
         <SilentMember />
+        <LeaderlessMember />
         <RequireLogIn>
           <Content key={panel.id} readOnly={readOnly} />
         </RequireLogIn>

@@ -7,6 +7,17 @@ import { useSession } from "../api/session.js";
 import { settings } from "../api/settings.js";
 import { Notice } from "../parts/states.js";
 
+/** Stands above each page, because the tree of keys and a watch get no error from such a member. */
+export function LeaderlessMember() {
+  if (!useObserved(connection).isLeaderless) return null;
+  return (
+    <Notice kind="bad">
+      <strong>What this page shows may be old.</strong> The member that answers it is not in touch with a
+      leader.
+    </Notice>
+  );
+}
+
 /** Names the serving member while it does not answer, and the member through which the page continues. */
 export function SilentMember() {
   const { endpoint, silentId, isCutOff } = useObserved(connection);

@@ -71,6 +71,7 @@ function membersOf({ clusterId, memberId, cluster }: Member) {
   return {
     clusterId: String(clusterId),
     memberId: String(memberId),
+    isLeaderless: cluster.isWithoutLeader || cluster.isCutOff,
     otherUrls: others.flatMap(({ clientUrls }) => clientUrls.filter(isWebOrigin)),
   };
 }
