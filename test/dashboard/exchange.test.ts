@@ -146,3 +146,16 @@ test("an import that is stopped says how far it got, and can continue", async ()
   await page.getByText("Wrote 2,000 keys").waitFor();
   expect(await storedPairs(client)).toEqual(numbered(2_000));
 });
+
+test("a file that is chosen while another is compared is not taken for that one", async () => {
+  const { page, choose } = await openExchange();
+  const chosen = Promise.withResolvers<void>();
+  await page.route("**/v3/kv/*", (route) => chosen.promise.then(() => route.continue()));
+  await choose(linesOf({ first: "1" }));
+  await page.getByRole("button", { name: "Stop" }).waitFor();
+  const field = page.getByLabel("Import a file");
+  expect(await field.isDisabled()).toBe(true);
+  await field.setInputFiles({ name: "second", mimeType: "text/plain", buffer: Buffer.from("") });
+  chosen.resolve();
+  await page.getByRole("dialog").getByText("The file is keys.").waitFor();
+});

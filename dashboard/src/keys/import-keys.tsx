@@ -49,7 +49,7 @@ export function ImportKeys({ onImported }: { readonly onImported: () => void }) 
     setWritten(await writePlan(planned!.plan, planned!.target, context).finally(onImported));
   return (
     <>
-      <FileField onFile={read} />
+      <FileField disabled={planning.isRunning} onFile={read} />
       <ActionStatus action={planning} />
       {written && (
         <Notice kind={written.conflicts.length === 0 ? "good" : "warn"}>
@@ -63,7 +63,14 @@ export function ImportKeys({ onImported }: { readonly onImported: () => void }) 
           onClose={() => setAmbiguity(undefined)}
         />
       )}
-      {planned && <WriteQuestion plan={planned.plan} run={write} onClose={() => setPlanned(undefined)} />}
+      {planned && (
+        <WriteQuestion
+          fileName={chosen.current!.file.name}
+          plan={planned.plan}
+          run={write}
+          onClose={() => setPlanned(undefined)}
+        />
+      )}
     </>
   );
 }
@@ -87,16 +94,24 @@ async function planImport(read: readonly ReadPair[], { signal, progress }: Actio
   return { plan, target };
 }
 
-function FileField({ onFile }: { readonly onFile: (file: File) => void }) {
+interface FileFieldProps {
+  readonly disabled: boolean;
+  readonly onFile: (file: File) => void;
+}
+
+function FileField({ disabled, onFile }: FileFieldProps) {
   return (
     <label class="field">
       Import a file
       <input
         type="file"
+        // With `disabled`, the field would lose the focus of the keyboard.
+        aria-disabled={disabled || undefined}
+        onClick={(event) => disabled && event.preventDefault()}
         accept=".jsonl,.ndjson,.csv,.tsv,.gz"
         onChange={({ currentTarget }) => {
           const [file] = currentTarget.files ?? [];
-          if (file !== undefined) onFile(file);
+          if (file !== undefined && !disabled) onFile(file);
           // The same file can be chosen again.
           currentTarget.value = "";
         }}
@@ -130,12 +145,13 @@ function ReadingQuestion({ error, onChoice, onClose }: ReadingQuestionProps) {
 }
 
 interface WriteQuestionProps {
+  readonly fileName: string;
   readonly plan: Plan;
   readonly run: (context: ActionContext) => Promise<void>;
   readonly onClose: () => void;
 }
 
-function WriteQuestion({ plan: { size, counts }, run, onClose }: WriteQuestionProps) {
+function WriteQuestion({ fileName, plan: { size, counts }, run, onClose }: WriteQuestionProps) {
   const action = `Write ${keysText(size)}`;
   return (
     <Question
@@ -147,6 +163,9 @@ function WriteQuestion({ plan: { size, counts }, run, onClose }: WriteQuestionPr
       run={run}
       onClose={onClose}
     >
+      <p>
+        The file is <code>{fileName}</code>.
+      </p>
       {size > 0 && (
         <p>
           {counts.change === 0
