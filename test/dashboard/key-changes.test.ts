@@ -83,3 +83,19 @@ test("after a logout, the next user finds neither the search nor the new key of 
   await button(page, "New key…").click();
   expect(await page.getByLabel("New value").inputValue()).toBe("");
 });
+
+test("an address that changes just as the page of keys appears is followed", async () => {
+  await dashboard.server.client().kv.put("a", "1");
+  const page = await dashboard.open("leases");
+  await page.getByText("There are no leases").waitFor();
+  await page.evaluate(`
+    new MutationObserver((_, observer) => {
+      if (document.querySelector(".browser") === null) return;
+      observer.disconnect();
+      history.replaceState(null, "", "#keys/a");
+      dispatchEvent(new Event("hashchange"));
+    }).observe(document.body, { subtree: true, childList: true });
+    location.hash = "keys";
+  `);
+  expect(await valueField(page).inputValue()).toBe("1");
+});

@@ -1,5 +1,5 @@
 /** Unsaved edits. They survive a visit to other keys and pages, and the browser asks before it closes the page. */
-import { useEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import { shownKey } from "../api/bytes.js";
 import { holdUserData } from "../api/session.js";
 import type { Pair } from "../api/store.js";
@@ -68,7 +68,7 @@ export function setNewKey(draft: NewKeyDraft | undefined): void {
 /** The drafts, always the newest. */
 export function useDrafts(): Readonly<Drafts> {
   const [, render] = useState(0);
-  useEffect(() => {
+  useLayoutEffect(() => {
     const listener = (): void => render((old) => old + 1);
     listeners.add(listener);
     return () => void listeners.delete(listener);

@@ -1,5 +1,5 @@
 /** Each key has an address that can be sent to somebody: `#keys/` and its name, with bytes that an address cannot have as %1F. */
-import { useEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import { utf8 } from "../api/bytes.js";
 
 const plainByte = /[\w./~:@!$&'()*+,;=-]/;
@@ -28,7 +28,8 @@ function keyInAddress(panel: string): Uint8Array | undefined {
 /** The key that the address of this panel names now. */
 export function useKeyInAddress(panel: string): Uint8Array | undefined {
   const [key, setKey] = useState(() => keyInAddress(panel));
-  useEffect(() => {
+  // An ordinary effect runs after the next frame, and would miss a change until then.
+  useLayoutEffect(() => {
     const onHash = (): void => setKey(keyInAddress(panel));
     addEventListener("hashchange", onHash);
     return () => removeEventListener("hashchange", onHash);

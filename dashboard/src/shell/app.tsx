@@ -1,5 +1,5 @@
 /** The frame around each page: navigation, login, and the keys of the keyboard. */
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { LoggedIn, RequireLogIn } from "./log-in.js";
 import { Navigation } from "./navigation.js";
 import { panelAt, panelOfLetter } from "./panels.js";
@@ -9,7 +9,7 @@ import { LeaderlessMember, SilentMember } from "./silent-member.js";
 export function App({ readOnly }: { readonly readOnly: boolean }) {
   const [panel, setPanel] = useState(() => panelAt(location.hash));
   const [showsShortcuts, setShowsShortcuts] = useState(false);
-  useEffect(() => {
+  useLayoutEffect(() => {
     const onHash = (): void => setPanel(panelAt(location.hash));
     const onKey = (event: KeyboardEvent): void => {
       if (isForSomethingElse(event)) return;
