@@ -66,6 +66,7 @@ export class LogArchiver {
   private position: Position | undefined;
   private work: Promise<void> = Promise.resolve();
   private isBusy = false;
+  private isStopped = false;
   /** A member that does not archive notes the times too, because it may have to continue. */
   private readonly pending: PendingLog;
   private noted: TimePoint;
@@ -126,6 +127,8 @@ export class LogArchiver {
    * Never rejects.
    */
   begin(backup: string, last: EntryId, label: SegmentLabel): Promise<void> {
+    // A look at the archive can outlast the stop. Nobody would close its segment, and Node.js ends a process that loses an open file.
+    if (this.isStopped) return this.work;
     const now = this.timePointNow();
     return this.enqueue(async () => {
       const repeats = this.isActive;
@@ -162,6 +165,7 @@ export class LogArchiver {
 
   /** Writes what is applied now, and ends. Never rejects. */
   async stop(): Promise<void> {
+    this.isStopped = true;
     this.stopWrites();
     this.noteUnanswered();
     // The archive must show how long an idle cluster has run (replacement.ts).

@@ -30,6 +30,12 @@ test("a cut of the log waits for the entries before it, and not for those that c
   expect(member.archiver.archivedIndex).toBe(1);
 });
 
+test("no segment is opened after the stop, because nobody would close it", async () => {
+  await member.archiver.stop();
+  await member.snapshot();
+  expect(member.archiver.isActive).toBe(false);
+});
+
 test("a quiet time can be restored if a quorum confirmed that nothing was written, and not otherwise", async () => {
   await member.snapshot();
   put();
