@@ -57,6 +57,7 @@ test("a name is free once its member is removed, also at a member that lags, and
   const members = ["m1", ""].map((name) => newMessage(Member, { name, peerURLs: ["http://old:1"] }));
   const lagging = async (linearizable: boolean) => ({ members: members.slice(linearizable ? 1 : 0) });
   expect(await nameProblem("m1", ["http://new:1"], lagging)).toBeUndefined();
+  expect(await nameProblem("a,b=c", ["http://new:1"], lagging)).toContain("cannot contain");
   expect(await nameProblem("", ["http://new:1"], lagging)).toBeUndefined();
   expect(await nameProblem("m1", ["http://new:1"], async () => ({ members }))).toContain("member replace m1");
 });

@@ -35,6 +35,8 @@ export async function nameProblem(
   peerUrls: readonly string[],
   list: (linearizable: boolean) => Promise<{ readonly members: readonly ListedMember<unknown>[] }>,
 ): Promise<string | undefined> {
+  if (/[,=]/.test(name))
+    return 'A member\'s name cannot contain "," or "=", which separate the parts of --initial-cluster.';
   const isTaken = async (linearizable: boolean): Promise<boolean> =>
     (await list(linearizable)).members.some(
       // The cluster itself refuses a URL that it has, in words that scripts match.
