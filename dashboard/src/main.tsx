@@ -2,12 +2,14 @@
 import { render } from "preact";
 import { connect } from "./api/connection.js";
 import { settings } from "./api/settings.js";
-import { ignoreRepeatedPresses } from "./parts/action.js";
+import { keepFocus } from "./parts/keep-focus.js";
+import { ignoreRepeatedPresses } from "./parts/repeated-presses.js";
 import { guardAddress } from "./shell/address.js";
 import { App } from "./shell/app.js";
 
 guardAddress();
 ignoreRepeatedPresses();
+keepFocus();
 await connect();
 const place = document.getElementById("app")!;
 place.textContent = "";

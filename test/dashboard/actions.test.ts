@@ -97,7 +97,7 @@ test("a group is added with the keyboard alone, is not held while idle, and cann
   const { kv } = dashboard.server.client();
   const page = await dashboard.open("reboots");
   const add = async (slots: string): Promise<void> => {
-    await button(page, "Add a group…").press("Enter");
+    await button(page, "Add a group…").press("Space");
     await page.getByRole("dialog").waitFor();
     expect(await focused(page)).toBe("Name");
     await page.keyboard.type("workers");
@@ -114,7 +114,7 @@ test("a group is added with the keyboard alone, is not held while idle, and cann
   await button(page, "Delete…").press("Enter");
   await page.getByRole("dialog").waitFor();
   expect(await focused(page)).toBe("Keep the group");
-  await page.keyboard.press("Enter");
+  await page.keyboard.press("Space");
   await page.getByRole("link", { name: "Locks" }).click();
   await page.getByRole("row", { name: "Reboots of workers" }).getByText("Not held").waitFor();
   await page.getByRole("heading", { name: "Nothing is held" }).waitFor();
@@ -160,6 +160,55 @@ test("the second click of a double click does nothing, also if the action has en
   await button(page, "Defragment").click();
   await button(page, "Stop").click();
   await page.getByRole("alert").getByText("Stopped.").waitFor();
+});
+
+test("a quick second Enter does not submit the form that the first one has opened", async () => {
+  const { kv } = dashboard.server.client();
+  await kv.put("app/a", "1");
+  const page = await dashboard.open("keys/app/a");
+  const keyboard = await page.context().newCDPSession(page);
+  // The events have their own time, so a slow host does not make the second press a late one.
+  const timestamp = Date.now() / 1_000;
+  const pressEnter = (seconds: number) =>
+    keyboard.send("Input.dispatchKeyEvent", {
+      type: "keyDown",
+      key: "Enter",
+      text: "\r",
+      timestamp: timestamp + seconds,
+    });
+  await button(page, "New key…").focus();
+  await pressEnter(0);
+  await expect.poll(() => focused(page)).toBe("Key");
+  await pressEnter(0.2);
+  await page.getByLabel("Key", { exact: true }).fill("app/b");
+  await pressEnter(0.3);
+  await page.getByRole("heading", { name: "app/b" }).waitFor();
+  expect((await kv.get("app/", { prefix: true })).kvs.map(({ key }) => Buffer.from(key).toString())).toEqual([
+    "app/a",
+    "app/b",
+  ]);
+});
+
+test("the focus stays near a button that has disappeared, and on no other button", async () => {
+  const { kv, leases } = dashboard.server.client();
+  await kv.put("a", "1");
+  const page = await dashboard.open("keys/a");
+  const focusedText = () => page.locator("main :focus:not(button)").innerText();
+  await page.getByRole("textbox", { name: "Value", exact: true }).fill("2");
+  await button(page, "Review changes").press("Enter");
+  expect(await focusedText()).toMatch(/^Save/);
+  await page.keyboard.press("Tab");
+  expect(await focused(page)).toBe("Save");
+
+  await button(page, "Delete…").press("Enter");
+  await button(page, "Delete").press("Space");
+  await expect.poll(focusedText).toContain("No key is open");
+
+  for (const _ of [1, 2, 3]) await leases.grant(600);
+  await page.getByRole("link", { name: "Leases" }).click();
+  await button(page, "Revoke…").nth(1).press("Enter");
+  await button(page, "Revoke").press("Space");
+  await page.locator("tbody tr:last-child:focus").waitFor();
 });
 
 test("a write without an answer shows progress until its deadline, and then that its outcome is unknown", async () => {

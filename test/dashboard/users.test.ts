@@ -47,7 +47,7 @@ test("no button locks everybody out, also if root was added without a password",
   // A second attempt completes one that has failed half-way.
   await page.getByRole("dialog").getByText("The member does not answer").waitFor();
   await page.unrouteAll();
-  await page.keyboard.press("Enter");
+  await button("Enable").click();
   await page.getByText("Users must log in").waitFor();
   const asRoot = server.client({ auth: { user: "root", password: "secret" } });
   expect((await asRoot.auth.userList()).users).toEqual(["app", "ops", "root"]);

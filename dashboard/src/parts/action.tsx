@@ -121,26 +121,3 @@ export function ActionStatus({ action }: { readonly action: Action }) {
     </>
   );
 }
-
-/**
- * Keeps the second click of a double click, and the repetitions of a held Enter, from all buttons. The first one may have finished its
- * action already, or have put another button under the pointer.
- */
-export function ignoreRepeatedPresses(): void {
-  const ignore = (event: Event): void => {
-    event.preventDefault();
-    event.stopPropagation();
-  };
-  const onMouse = (event: MouseEvent): void => {
-    // A double click on a button that opens a dialog would also take the focus from the first field.
-    const target = event.target as Element;
-    if (event.detail > 1 && (target.closest("button") !== null || target.matches("dialog"))) ignore(event);
-  };
-  const onKey = (event: KeyboardEvent): void => {
-    if (event.repeat && event.key === "Enter" && (event.target as Element).matches("button, input"))
-      ignore(event);
-  };
-  addEventListener("mousedown", onMouse, { capture: true });
-  addEventListener("click", onMouse, { capture: true });
-  addEventListener("keydown", onKey, { capture: true });
-}
