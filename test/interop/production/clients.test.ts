@@ -140,7 +140,7 @@ describe("Chromium with root's certificate", () => {
     await page.getByRole("button", { name: "Log out root" }).click();
     await logIn("ann", "pw");
     await page.goto(`${cluster.endpoints[0]}/dashboard/#keys`);
-    await page.getByText("permission denied").first().waitFor();
+    await page.getByText("You may read no key.").first().waitFor();
     await page.goto(`${cluster.endpoints[0]}/dashboard/#members`);
     await page.getByRole("cell", { name: "follower" }).nth(1).waitFor();
   });
