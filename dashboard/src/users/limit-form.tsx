@@ -94,7 +94,7 @@ function textOf(maximum: bigint | undefined, { decimals }: Field): string {
   const scale = 10n ** BigInt(decimals);
   const fraction = String(maximum % scale)
     .padStart(decimals, "0")
-    .replace(/0+$/, "");
+    .replace(/(?<!0)0+$/, "");
   return `${maximum / scale}${fraction && `.${fraction}`}`;
 }
 
