@@ -1,4 +1,5 @@
 /** How a cluster does, for `quorate top` and the first screen of the dashboard. Pure: the dashboard runs it in a browser. */
+import type { StatusResponse } from "../gen/etcdserver.js";
 import type { CertificateReport, StuckWatchers } from "../gen/quorate.js";
 import type { MembershipReport, Trouble } from "../gen/trouble.js";
 import type { ProblemCode } from "./problem-codes.js";
@@ -91,6 +92,23 @@ export interface MemberStatus {
   readonly troubles: readonly Trouble[];
   /** The membership report of a self-managed cluster. The JSON API leaves out empty lists. */
   readonly membership?: Partial<MembershipReport> | undefined;
+}
+
+/** `id`: that of the member which has answered. */
+export function statusOf(status: StatusResponse, id: bigint): MemberStatus {
+  return {
+    version: status.version,
+    isLeader: status.leader === id,
+    hasLeader: status.leader !== 0n,
+    raftIndex: Number(status.raftIndex),
+    appliedIndex: Number(status.raftAppliedIndex),
+    storeBytes: Number(status.dbSize),
+    usedBytes: Number(status.dbSizeInUse),
+    quotaBytes: Number(status.dbSizeQuota),
+    errors: status.errors,
+    troubles: status.troubles,
+    membership: status.membership,
+  };
 }
 
 export interface Alarm {

@@ -17,8 +17,8 @@ import {
   byName,
   type ClusterView,
   joiningOf,
-  type MemberStatus,
   type MemberView,
+  statusOf,
 } from "./cluster-view.js";
 import { type OpenRequest, OpenRequests } from "./open-requests.js";
 import { busiestOf, type LoadInterval, loadBetween, paceOf } from "./rates.js";
@@ -271,20 +271,4 @@ async function askMember(
   ]);
   const isRefused = members instanceof RefusedList && load !== undefined && load.members.length > 0;
   return { status, load, members: isRefused ? load.members : members };
-}
-
-function statusOf(status: StatusResponse, id: bigint): MemberStatus {
-  return {
-    version: status.version,
-    isLeader: status.leader === id,
-    hasLeader: status.leader !== 0n,
-    raftIndex: Number(status.raftIndex),
-    appliedIndex: Number(status.raftAppliedIndex),
-    storeBytes: Number(status.dbSize),
-    usedBytes: Number(status.dbSizeInUse),
-    quotaBytes: Number(status.dbSizeQuota),
-    errors: status.errors,
-    troubles: status.troubles,
-    membership: status.membership,
-  };
 }

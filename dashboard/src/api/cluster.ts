@@ -5,6 +5,7 @@ import {
   type ClusterView,
   joiningOf,
   type MemberStatus,
+  statusOf,
 } from "../../../src/diagnosis/cluster-view.js";
 import type { Member, StatusResponse } from "../../../src/gen/etcdserver.js";
 import { releaseOf } from "../members/release.js";
@@ -74,18 +75,5 @@ async function askStatus(urls: readonly string[], signal: AbortSignal): Promise<
 }
 
 function viewOf(status: StatusResponse, id: bigint, release: string | undefined): MemberStatus {
-  return {
-    version: release ?? status.version,
-    isLeader: status.leader === id,
-    hasLeader: status.leader !== 0n,
-    term: Number(status.raftTerm),
-    raftIndex: Number(status.raftIndex),
-    appliedIndex: Number(status.raftAppliedIndex),
-    storeBytes: Number(status.dbSize),
-    usedBytes: Number(status.dbSizeInUse),
-    quotaBytes: Number(status.dbSizeQuota),
-    errors: status.errors,
-    troubles: status.troubles,
-    membership: status.membership,
-  };
+  return { ...statusOf(status, id), version: release ?? status.version, term: Number(status.raftTerm) };
 }
