@@ -4,8 +4,8 @@ import {
   AuthError,
   type AuthProblem,
   GrpcCode,
+  isClientError,
   isTokenProblem,
-  QuorateClientError,
   unsentError,
 } from "../errors.js";
 import { clientLimits } from "../limits.js";
@@ -119,10 +119,10 @@ export class TokenSource {
   /** A store of secrets can be down like a member. So a failure is Unavailable, after which watches and leases try again. */
   private async reveal(name: string, secret: Secret): Promise<string> {
     if (typeof secret !== "function") return secret;
-    const given = (async () => secret())();
+    const given = Promise.try(secret);
     const text: unknown = await awaitWithin(given, deadlineAfter(this.timeoutMs), undefined).catch(
       (error) => {
-        const isLate = error instanceof QuorateClientError && error.code === GrpcCode.DeadlineExceeded;
+        const isLate = isClientError(error, GrpcCode.DeadlineExceeded);
         const reason = isLate ? `has not returned within ${this.timeoutMs} ms` : `has failed: ${error}`;
         throw unsentError(GrpcCode.Unavailable, `the function auth.${name} ${reason}`, error);
       },

@@ -15,7 +15,7 @@ import { backoffMs } from "../../base/backoff.js";
 import { equalBytes, utf8Text } from "../../base/bytes.js";
 import { pause } from "../../base/timers.js";
 import { awaitWithin } from "../connection/call.js";
-import { GrpcCode, QuorateClientError } from "../errors.js";
+import { isTemporary, QuorateClientError } from "../errors.js";
 import { clientLimits } from "../limits.js";
 import type { CallOptions } from "../options.js";
 import type { Kv } from "../services/kv.js";
@@ -38,7 +38,6 @@ const resendBackoff = {
   firstMs: clientLimits.clientRetryPauseMs,
   msMax: clientLimits.clientReopenPauseMsMax,
 };
-const passingCodes: readonly number[] = [GrpcCode.Unavailable, GrpcCode.DeadlineExceeded];
 
 export class Commit {
   private readonly witnesses: readonly UsedKey[];
@@ -144,5 +143,5 @@ function isOtherWrite({ type, kv, prevKv }: WatchEvent, { read, write }: UsedKey
 
 function isPassing(error: unknown): boolean {
   if (!(error instanceof QuorateClientError)) return false;
-  return error.mayHaveBeenApplied || passingCodes.includes(error.code) || error.refusal === "overload";
+  return error.mayHaveBeenApplied || isTemporary(error) || error.refusal === "overload";
 }
