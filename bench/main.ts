@@ -21,13 +21,16 @@ import {
   resultsDirectory,
   type Side,
   type TableResult,
+  type WideResult,
   writeResult,
 } from "./report/results.js";
 import { machineLine, missed, plainTable, plotTable, tables } from "./report/table.js";
+import { progressLine, wideText } from "./report/wide-table.js";
 import { measureBackups } from "./suites/backups.js";
 import { measureGrowth } from "./suites/growth.js";
 import { rows } from "./suites/rows.js";
 import { measureRows } from "./suites/suites.js";
+import { measureWide, wideRowList } from "./wide/wide.js";
 
 function findServers(
   options: BenchOptions,
@@ -89,11 +92,37 @@ async function runTable(bench: Bench, servers: Partial<Record<Side, ServerBinary
     machine.loadAfter = loadavg()[0]!;
     await writeResult(path, result);
   }
-  console.log(`\n${machineLine(result)} Runs of each row: ${options.runs}.\n`);
+  console.log(
+    `\n${machineLine(result)} Load generator: ${options.client}. Runs of each row: ${options.runs}.\n`,
+  );
   for (const cells of tables(result.rows, cores)) console.log(`${plainTable(cells)}\n`);
   if (options.against === undefined)
     for (const line of missed(result.rows, cores)) console.log(`missed: ${line}`);
   console.log(`written to ${path}`);
+}
+
+async function runWide(bench: Bench, servers: Partial<Record<Side, ServerBinary>>): Promise<void> {
+  const { options, say } = bench;
+  const { seed, runs, quick } = options;
+  if (servers.etcd === undefined) throw new Error("--wide needs an etcd, or --against");
+  const machine = await machineFacts(options.directory);
+  const result: WideResult = {
+    ...{ kind: "wide", startedAt: new Date().toISOString(), seed, runs, quick },
+    ...{ versions: versionsOf(servers), machine, rows: [] },
+  };
+  const path = resultPath(options, "wide");
+  say(`--seed ${seed}`);
+  try {
+    await measureWide(bench, launchesOf(servers), (row) => {
+      result.rows.push(row);
+      say(progressLine(row));
+    });
+  } finally {
+    machine.loadAfter = loadavg()[0]!;
+    await writeResult(path, result);
+  }
+  console.log(`\n${wideText(result)}\n\nwritten to ${path}`);
+  if (result.rows.some((row) => row.failure !== undefined)) process.exitCode = 1;
 }
 
 async function main(): Promise<void> {
@@ -102,7 +131,9 @@ async function main(): Promise<void> {
     case "help":
       return void console.log(usage);
     case "list":
-      return void console.log(rows.map((row) => `${row.id.padEnd(28)} ${row.title}`).join("\n"));
+      return void console.log(
+        [...rows, ...wideRowList(options)].map((row) => `${row.id.padEnd(28)} ${row.title}`).join("\n"),
+      );
     case "micro":
       return runMicro(options.only);
     case "docs":
@@ -115,6 +146,7 @@ async function main(): Promise<void> {
   const old = options.against === undefined ? undefined : await otherBuild(options.against);
   const servers = findServers(options, old);
   if (options.mode === "table") await runTable(bench, servers);
+  if (options.mode === "wide") await runWide(bench, servers);
   if (options.mode === "gate") await exitWith(runGate(bench, launchesOf(servers)));
   if (options.mode === "growth") {
     const result = await measureGrowth(bench, launchesOf(servers), versionsOf(servers));

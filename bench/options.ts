@@ -1,4 +1,5 @@
 /** Command line of the benchmark. */
+import { randomInt } from "node:crypto";
 import { parseArgs } from "node:util";
 import { lastRelease } from "../test/support/releases.js";
 import { published } from "./report/published.js";
@@ -8,6 +9,7 @@ export type LoadClient = "grpc-go" | "lean";
 export interface BenchOptions {
   readonly mode:
     | "table"
+    | "wide"
     | "gate"
     | "growth"
     | "profile"
@@ -28,6 +30,8 @@ export interface BenchOptions {
   readonly warm: boolean;
   /** Selects rows by their ids, or files of bench/micro by their names. */
   readonly only: RegExp;
+  /** Gives the sizes of the wide table's jobs. */
+  readonly seed: number;
   readonly client: LoadClient;
   /** Parent of the servers' data directories. It must be on a disk. */
   readonly directory: string;
@@ -57,6 +61,9 @@ The table of rows beside an etcd: the one in PATH, or that of the variable QUORA
   --write-docs       put the figures of table.json, moderate.json and warm.json in bench/results into docs/reference/performance.md and
                      README.md; alone: measure nothing
 Instead of the table:
+  --wide             each feature through each interface, sorted by the ratio to etcd, with the mean; about 10 minutes; status 1 if a
+                     row fails; takes --only, --runs, --against, and --quick for a tenth of each size
+  --seed N           gives the sizes of --wide (random)
   --gate             the rows that users feel most, beside the last release or --against, in at most 30 minutes; status 1 if one is
                      slower, 3 if one is undecided; --only selects among them; --runs is the least number of pairs of clusters (3)
   --growth           how cost grows with clients, value size, keys and members
@@ -70,6 +77,7 @@ Instead of the table:
 
 const runsDefault = 5;
 const gateRuns = 3;
+const seedsCount = 1_000_000;
 
 /** Matches the published rows that `only` matches. */
 function publishedRows(only: RegExp): RegExp {
@@ -102,6 +110,8 @@ export function parseOptions(args: readonly string[], temporaryDirectory: string
       against: { type: "string" },
       out: { type: "string" },
       "write-docs": { type: "boolean", default: false },
+      wide: { type: "boolean", default: false },
+      seed: { type: "string" },
       gate: { type: "boolean", default: false },
       growth: { type: "boolean", default: false },
       profile: { type: "boolean", default: false },
@@ -119,12 +129,14 @@ export function parseOptions(args: readonly string[], temporaryDirectory: string
     values.runs ?? (values.quick || values.warm ? 1 : values.gate ? gateRuns : runsDefault),
   );
   if (!Number.isInteger(runs) || runs < 1) throw new Error(`--runs ${values.runs} is not a count`);
+  const seed = Number(values.seed ?? randomInt(seedsCount));
+  if (!Number.isSafeInteger(seed) || seed < 0) throw new Error(`--seed ${values.seed} is not a whole number`);
   if (values.against !== undefined && values["write-docs"])
     throw new Error("the docs have figures beside etcd, not beside a commit");
   const only = new RegExp(values.only ?? positionals[0] ?? "");
   const docsAlone = values["write-docs"] && args.length === 1;
   const modes = (
-    ["help", "list", "micro", "gate", "growth", "profile", "pauses", "steps", "backups"] as const
+    ["help", "list", "micro", "wide", "gate", "growth", "profile", "pauses", "steps", "backups"] as const
   ).filter((mode) => values[mode]);
   if (modes.length > 1) throw new Error(`choose one: ${modes.map((mode) => `--${mode}`).join(", ")}`);
   for (const name of ["warm", "quick"] as const)
@@ -137,6 +149,7 @@ export function parseOptions(args: readonly string[], temporaryDirectory: string
     moderate: values.moderate,
     warm: values.warm,
     only: values.published ? publishedRows(only) : only,
+    seed,
     client: values.client,
     directory: values.dir,
     server: values.server,

@@ -119,7 +119,7 @@ const holdTimeoutMs = 60_000;
 const stopGraceMs = 30_000;
 
 /** `line` resolves with the first line of the generator that starts with `start`. */
-function spawnGenerator(binary: string, args: readonly string[]) {
+export function spawnGenerator(binary: string, args: readonly string[]) {
   const started = new TestProcess(binary, args);
   return {
     started,

@@ -1,5 +1,5 @@
 /** The servers under test. Both kinds are started with the same options. */
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -11,6 +11,7 @@ import { residentBytes, threadsCpuSeconds } from "../../test/support/processes/p
 import { ProcessCluster } from "../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../test/support/processes/server-binary.js";
 import { makeTempDir } from "../../test/support/temp-dir.js";
+import { goTool } from "../../test/support/tools/go-tools.js";
 import type { Side } from "../report/results.js";
 import { startProbe } from "./generator.js";
 import type { SlowDisk } from "./slow-disk.js";
@@ -115,6 +116,12 @@ async function floorEndpoints({ members, endpoints }: ProcessCluster): Promise<r
   return endpoints;
 }
 
+/** The tool that lies beside the cluster's server. For an etcd without one, that of the pinned release. */
+export async function toolOf({ binary }: BenchCluster, tool: "etcdctl" | "etcdutl"): Promise<string> {
+  const beside = join(dirname(binary.path), tool);
+  return existsSync(beside) ? beside : goTool(tool);
+}
+
 /** The sum over all members of a figure of test/support/processes/proc.ts. */
 export function sumOf({ processes }: BenchCluster, figure: (pid: number) => number): number {
   return processes.members.reduce((sum, { process }) => sum + figure(process.pid), 0);
@@ -151,7 +158,10 @@ export async function measureRestart(
 }
 
 /** Adds a learner, and removes it when it has all keys. Returns the milliseconds between. */
-export async function measureJoin({ processes, endpoints }: BenchCluster): Promise<number> {
+export async function measureJoin(
+  { processes, endpoints }: BenchCluster,
+  timeoutMs = Infinity,
+): Promise<number> {
   const [clientPort, peerPort] = (await freePorts(2)) as [number, number];
   const dataDir = join(dirname(processes.plan(0).dataDir), "learner");
   const plan = { name: "learner", dataDir, clientPort, peerPort, advertisedPeerPort: peerPort };
@@ -169,6 +179,8 @@ export async function measureJoin({ processes, endpoints }: BenchCluster): Promi
     };
     while ((await revisionOf()) < header!.revision) {
       if (!learner.running) throw new Error(`the learner ended: ${learner.stderr.tail(5)}`);
+      if (performance.now() - startedMs > timeoutMs)
+        throw new Error(`the learner has not caught up in time: ${learner.stderr.tail(5)}`);
       await delay(leaderPollMs);
     }
     return performance.now() - startedMs;

@@ -59,7 +59,7 @@ export function tableText(result: TableResult): string {
     return row === undefined ? [] : [cellsOf(row, one)];
   });
   return [
-    `${machineLine(result)} ${result.runs} run${result.runs === 1 ? "" : "s"} of each row.${noise}`,
+    `${machineLine(result)} Load generator: ${result.client}. ${result.runs} run${result.runs === 1 ? "" : "s"} of each row.${noise}`,
     markdownTable([["", "quorate", "etcd", "ratio", "floor", "limited by"], ...lines]),
   ].join("\n\n");
 }

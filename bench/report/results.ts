@@ -45,6 +45,27 @@ export interface TableResult {
   readonly rows: RowResult[];
 }
 
+/** A row of the wide table has one figure, and less is better. */
+export interface WideRow {
+  readonly id: string;
+  readonly title: string;
+  readonly unit: string;
+  /** The interface of a job. A figure that is not the time of a job has none, and is not in the mean. */
+  readonly through?: string;
+  /** The requests of a job that saturates the cluster, for its rate. */
+  readonly requests?: number;
+  /** One value for each run. */
+  readonly samples: Partial<Record<Side, number[]>>;
+  /** The wrong or failed answer that ended the row. */
+  readonly failure?: string;
+}
+
+export interface WideResult extends Omit<TableResult, "kind" | "client" | "rows"> {
+  readonly kind: "wide";
+  readonly seed: number;
+  readonly rows: WideRow[];
+}
+
 export interface Point {
   readonly x: number;
   readonly y: number;
@@ -123,7 +144,7 @@ export interface PausesResult {
   readonly lateMs: LoopDelay;
 }
 
-export type BenchResult = TableResult | GrowthResult | ProfileResult | PausesResult;
+export type BenchResult = TableResult | WideResult | GrowthResult | ProfileResult | PausesResult;
 
 export const resultsDirectory = join(repositoryRoot, "bench/results");
 

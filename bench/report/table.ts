@@ -184,16 +184,14 @@ export function missed(rows: readonly RowResult[], cores: number): readonly stri
   );
 }
 
-export function machineLine(
-  result: Pick<TableResult, "machine" | "client" | "startedAt" | "versions">,
-): string {
+export function machineLine(result: Pick<TableResult, "machine" | "startedAt" | "versions">): string {
   const { machine, versions } = result;
   const { sync } = machine;
   const both = Object.entries(versions).map(
     ([side, version]) => `${side === "ours" ? "quorate" : "etcd"} ${version}`,
   );
   return [
-    `${[both.join(" beside "), result.startedAt].filter(Boolean).join(", ")}, load generator ${result.client}.`,
+    `${[both.join(" beside "), result.startedAt].filter(Boolean).join(", ")}.`,
     `${machine.cores} cores of \`${machine.cpu}\`, ${machine.memoryGb} GB, Linux ${machine.kernel},`,
     `Node.js ${machine.node}, ${machine.go}; write + fdatasync of 4 KiB: ${formatFigure(sync.p50Micros)} µs`,
     `(p99 ${formatFigure(sync.p99Micros)}); load average before the run ${machine.loadBefore.toFixed(1)},`,

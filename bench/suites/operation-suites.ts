@@ -1,15 +1,14 @@
 /** Measures what operators do with a large store: `snapshot save`, `snapshot restore`, and `defrag` while clients write. */
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { connect } from "../../src/client/index.js";
 import { TestProcess } from "../../test/support/processes/child-process.js";
 import { residentBytes } from "../../test/support/processes/proc.js";
 import { makeTempDir } from "../../test/support/temp-dir.js";
 import { timeOf } from "../../test/support/time-of.js";
-import { goTool } from "../../test/support/tools/go-tools.js";
 import { type Bench, type Clusters, measureRow } from "../harness/measure.js";
 import type { BenchCluster } from "../harness/servers.js";
-import { sumOf } from "../harness/servers.js";
+import { sumOf, toolOf } from "../harness/servers.js";
 import type { Figures, RowResult } from "../report/results.js";
 import type { OperationRow } from "./rows.js";
 
@@ -55,7 +54,7 @@ async function runTool(
   args: readonly string[],
   withMember: boolean,
 ): Promise<Figures> {
-  const path = cluster.side === "ours" ? join(dirname(cluster.binary.path), tool) : await goTool(tool);
+  const path = await toolOf(cluster, tool);
   const startedMs = performance.now();
   const running = new TestProcess(path, args);
   let highest = 0;

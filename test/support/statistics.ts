@@ -38,6 +38,11 @@ export interface Interval {
   readonly high: number;
 }
 
+/** NaN for an empty list. */
+export function geometricMean(values: readonly number[]): number {
+  return Math.exp(sum(values.map(Math.log)) / values.length);
+}
+
 /** The geometric mean of independent ratios, with Student's confidence interval. One ratio rules nothing out. */
 export function ratioInterval(ratios: readonly number[], confidence: number): Interval {
   const logs = ratios.map(Math.log);

@@ -25,14 +25,18 @@ const packages = {
 /** The path of a program. The first call needs the network. */
 export async function condaTool(name: keyof typeof packages): Promise<string> {
   const installed = findProgram(name);
-  if (installed !== undefined) return installed;
-  const folder = join(cacheDirectory, `${packages[name].replace("=", "-")}-${process.arch}`);
+  return installed ?? condaProgram(name, packages[name]);
+}
+
+/** The same for a program of the package `pinned`, whatever PATH has. */
+export async function condaProgram(name: string, pinned: string): Promise<string> {
+  const folder = join(cacheDirectory, `${pinned.replace("=", "-")}-${process.arch}`);
   // An environment of conda must not be renamed, so a file beside it says that it is complete.
   await makeOnce(`${folder}.ready`, async () => {
     if (findProgram("micromamba") === undefined)
       throw new Error(`not in PATH: ${name}, and micromamba, which would fetch it`);
     await rm(folder, { recursive: true, force: true });
-    const from = ["--override-channels", "--channel=conda-forge", packages[name]];
+    const from = ["--override-channels", "--channel=conda-forge", pinned];
     await run("micromamba", ["create", "--yes", "--quiet", `--prefix=${folder}`, ...from], cacheDirectory);
     await writeFile(`${folder}.ready`, "");
   });
