@@ -96,6 +96,8 @@ export interface CallOptions {
   readonly signal?: AbortSignal | undefined;
   /** gRPC metadata, such as `traceparent`, in printable ASCII. Watches and keep-alives share their streams, and do not send it. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
+  /** @internal True: the timeout of a unary call starts again with each part of its answer. */
+  readonly isIdleTimeout?: boolean | undefined;
 }
 
 /** Options of calls that concern one member, such as its status. */

@@ -19,6 +19,7 @@ const callOptions = {
   timeoutMs: true,
   signal: true,
   headers: true,
+  isIdleTimeout: true,
   endpoint: true,
   onConnectionChange: true,
   key: true,

@@ -9,7 +9,7 @@ export interface RequestOptions {
   /** The client URL of a member. Default: the one that connection.ts has chosen. */
   readonly endpoint?: string | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** The deadline of the answer, or of the first line of a stream. Default: 10 s. */
+  /** The deadline of each part of the answer, or of the first line of a stream. Default: 10 s. */
   readonly timeoutMs?: number | undefined;
 }
 
@@ -26,20 +26,25 @@ class Attempt {
   readonly endpoint: string;
   readonly init: RequestInit;
   readonly signal: AbortSignal;
-  private readonly timer: ReturnType<typeof setTimeout>;
+  private readonly late = new AbortController();
+  private timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(
     private readonly options: RequestOptions,
     private readonly post: Post | undefined,
   ) {
-    const { endpoint, signal, timeoutMs = defaultTimeoutMs } = options;
-    const late = new AbortController();
-    this.timer = setTimeout(() => late.abort(), timeoutMs);
+    const { endpoint, signal } = options;
+    this.startDeadline();
     this.endpoint = endpoint ?? connection.value.endpoint;
-    const signals = [late.signal, signal, endpoint === undefined ? endpointSignal() : undefined];
+    const signals = [this.late.signal, signal, endpoint === undefined ? endpointSignal() : undefined];
     this.signal = AbortSignal.any(signals.filter((one) => one !== undefined));
     const headers = post?.token === undefined ? {} : { Authorization: post.token };
     this.init = post === undefined ? {} : { method: "POST", body: post.body, headers };
+  }
+
+  startDeadline(): void {
+    this.endDeadline();
+    this.timer = setTimeout(() => this.late.abort(), this.options.timeoutMs ?? defaultTimeoutMs);
   }
 
   endDeadline(): void {
@@ -91,7 +96,14 @@ export async function requestText(path: string, options: RequestOptions, post?: 
     const response = await fetchFromMember(attempt.endpoint, path, attempt.init, attempt.signal);
     await attempt.check(response);
     noteAnswer(attempt.endpoint);
-    return await response.text();
+    // A large answer may need longer than any deadline on a thin link.
+    const parts = new TransformStream<Uint8Array, Uint8Array>({
+      transform(part, controller) {
+        attempt.startDeadline();
+        controller.enqueue(part);
+      },
+    });
+    return await new Response(response.body?.pipeThrough(parts)).text();
   } catch (error) {
     throw attempt.failure(error);
   } finally {

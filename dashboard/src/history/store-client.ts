@@ -2,11 +2,13 @@
 import { ChangeError } from "../../../src/client/changes/change-error.js";
 import type { StoreClient } from "../../../src/client/changes/store-client.js";
 import { canceledBy, GrpcCode, QuorateClientError } from "../../../src/client/errors.js";
+import type { CallOptions } from "../../../src/client/options.js";
 import type { TxnResponse } from "../../../src/client/responses.js";
 import { rangeRequest } from "../../../src/client/services/operation.js";
 import { TxnBuilder, withResults } from "../../../src/client/services/txn.js";
 import { type ReplayConnection, replay } from "../../../src/client/watch/replay.js";
 import type { TxnRequest } from "../../../src/gen/etcdserver.js";
+import { connection } from "../api/connection.js";
 import { rpc } from "../api/gateway.js";
 import { GatewayError, noAnswer } from "../api/gateway-error.js";
 import { defaultTimeoutMs } from "../api/requests.js";
@@ -15,10 +17,15 @@ import { openWatchSocket, type WatchSocket } from "../api/watch-socket.js";
 /** `signal` ends all its calls. A client that writes needs none, or the outcome of its last writes would be unknown. */
 export function storeClient(signal?: AbortSignal): StoreClient {
   const options = { signal };
-  const commit = async (request: TxnRequest) =>
-    withResults((await asClient(rpc("kv/txn", request, { signal, isRead: isRead(request) }))) as TxnResponse);
+  const commit = async (request: TxnRequest, { timeoutMs }: CallOptions) => {
+    const answer = await asClient(rpc("kv/txn", request, { signal, timeoutMs, isRead: isRead(request) }));
+    return withResults(answer as TxnResponse);
+  };
   return {
-    kv: { get: (key, read) => asClient(rpc("kv/range", rangeRequest(key, read), options)) },
+    kv: {
+      get: (key, read) =>
+        asClient(rpc("kv/range", rangeRequest(key, read), { signal, timeoutMs: read.timeoutMs })),
+    },
     leases: { timeToLive: (ID) => asClient(rpc("lease/timetolive", { ID }, options)) },
     maintenance: { status: () => asClient(rpc("maintenance/status", {}, options)) },
     watches: {
@@ -67,7 +74,13 @@ function asClient<Answer>(call: Promise<Answer>): Promise<Answer> {
 
 function clientErrorOf(error: GatewayError): QuorateClientError {
   const code = error.code === noAnswer ? GrpcCode.Unavailable : (error.code as GrpcCode);
-  return new QuorateClientError(code, error.serverText, error.isOutcomeUnknown, undefined, error);
+  return new QuorateClientError(
+    code,
+    error.serverText,
+    error.isOutcomeUnknown,
+    connection.value.endpoint,
+    error,
+  );
 }
 
 /** Turns an error of the commands' code into one whose message is a sentence for the page. */

@@ -2,8 +2,9 @@
 import { prefixSpan } from "../../base/collections/key-interval.js";
 import type { ExchangedPair } from "../../base/exchange/format.js";
 import type { RangeResponse } from "../../gen/etcdserver.js";
-import { boundedPages, callWithRetries, isCompacted } from "./calls.js";
+import { isCompacted } from "./calls.js";
 import { ChangeError } from "./change-error.js";
+import { PacedReads, type PageOptions } from "./paced-reads.js";
 import type { StoreClient } from "./store-client.js";
 
 export interface ExportedKeys {
@@ -29,26 +30,29 @@ export async function clusterKeys(
   const revision = wanted || first.header!.revision;
   let remaining = first.count;
   let isGone = false;
-  const get = async (key: Uint8Array, range: object): Promise<RangeResponse> => {
+  const read = async (key: Uint8Array, options: PageOptions): Promise<RangeResponse> => {
     try {
-      if (!isGone) return await callWithRetries(() => client.kv.get(key, { ...range, revision }));
+      if (!isGone) return await client.kv.get(key, { ...options, revision });
     } catch (error) {
       if (!isCompacted(error)) throw error;
       isGone = true;
     }
-    const page = await callWithRetries(() => client.kv.get(key, range));
+    const page = await client.kv.get(key, options);
     if (page.count === remaining && page.kvs.every(({ modRevision }) => modRevision <= revision)) return page;
     const text = `revision ${revision} was compacted during the export, and the keys have changed since. Export again, or from a snapshot`;
     throw new ChangeError("compacted", text);
+  };
+  const get = async (key: Uint8Array, options: PageOptions): Promise<RangeResponse> => {
+    const page = await read(key, options);
+    remaining -= BigInt(page.kvs.length);
+    return page;
   };
   return {
     revision: Number(revision),
     count: Number(first.count),
     async *pages() {
-      for await (const { kvs } of boundedPages(prefixSpan(prefix), get)) {
-        remaining -= BigInt(kvs.length);
+      for await (const { kvs } of new PacedReads(client.watches.callMs).pages(prefixSpan(prefix), get))
         yield kvs;
-      }
     },
   };
 }

@@ -1,6 +1,5 @@
 /** Compares the input of an import with the cluster, and lists the changes. It writes nothing. */
 import { type ChangeKind, type KeyState, type Verdict, verdictOf } from "../../base/exchange/verdict.js";
-import { mapConcurrently } from "./calls.js";
 import type { InputPair, SortedPairs } from "./sorted-pairs.js";
 import { type Spool, SpooledList } from "./spool.js";
 import { requestBytes, type Target, type WantedPair } from "./target.js";
@@ -58,10 +57,10 @@ export class Plan {
 
   /** Errors: FormatError, QuorateClientError, and those of the spool. */
   async make(): Promise<void> {
-    const { pairs } = this.parts;
+    const { pairs, target } = this.parts;
     const { deletesBelow, onBatch, onProgress } = this.options;
     let done = 0;
-    for await (const { items, states } of this.compared(pairs)) {
+    for await (const { items, states } of target.statesAtStart(pairs)) {
       for (const [at, pair] of items.entries()) await this.decide(pair.key, pair, states[at]!);
       await onBatch?.();
       done += items.length;
@@ -69,7 +68,7 @@ export class Plan {
     }
     if (deletesBelow === undefined) return;
     // The list of keys cannot decide: without the values, etcd 3.7 also leaves out the leases.
-    for await (const { items, states } of this.compared(this.surplus(deletesBelow))) {
+    for await (const { items, states } of target.statesAtStart(this.surplus(deletesBelow))) {
       for (const [at, { key }] of items.entries()) await this.decide(key, undefined, states[at]!);
       await onBatch?.();
     }
@@ -79,14 +78,6 @@ export class Plan {
     const find = this.parts.pairs.finder();
     for await (const change of this.listed)
       yield change.kind === "delete" ? change : { value: (await find(change.key))!.value, ...change };
-  }
-
-  private compared<Item extends WantedPair>(all: AsyncIterable<Item>) {
-    const { target } = this.parts;
-    return mapConcurrently(target.batches(all), async (items) => ({
-      items,
-      states: await target.statesAtStart(items),
-    }));
   }
 
   /** The keys of the cluster that the input lacks. */

@@ -3,10 +3,13 @@ import { bytesToLatin1, equalBytes, latin1ToBytes } from "../../base/bytes.js";
 import { prefixSpan } from "../../base/collections/key-interval.js";
 import type { KeyState } from "../../base/exchange/verdict.js";
 import type { KeyValue } from "../../gen/kv.js";
-import { GrpcCode, isClientError, isTooLarge, isTooManyOperations } from "../errors.js";
+import { GrpcCode, isClientError, isTooManyOperations } from "../errors.js";
 import { get } from "../services/operation.js";
-import { answerBytes, boundedPages, callWithRetries, fewerKeys, firstKeys, isCompacted } from "./calls.js";
+import { callWithRetries, isCompacted } from "./calls.js";
+import { PacedReads } from "./paced-reads.js";
+import { RequestLimits } from "./request-limits.js";
 import type { StoreClient } from "./store-client.js";
+import type { TransferOptions } from "./transfer-window.js";
 
 /** The wanted state of a key. */
 export interface WantedPair {
@@ -21,22 +24,17 @@ export function requestBytes({ key, value }: WantedPair): number {
   return 2 * key.length + (value?.length ?? 0) + 32;
 }
 
-export function sumOfRequestBytes(items: readonly WantedPair[]): number {
-  return items.reduce((sum, item) => sum + requestBytes(item), 0);
-}
-
 export class Target {
-  /** A member does not tell its --max-txn-ops and --max-request-bytes. These fit their defaults, and a refusal lowers them. */
-  private operationsMax = 128;
-  private requestBytesMax = 1024 * 1024;
-  /** Keys of the next read, from the size of the last answer. */
-  private readKeys = firstKeys;
+  readonly limits = new RequestLimits(requestBytes);
+  private readonly reads: PacedReads;
   private isStartCompacted = false;
 
   private constructor(
     readonly client: StoreClient,
     readonly startRevision: bigint,
-  ) {}
+  ) {
+    this.reads = new PacedReads(client.watches.callMs);
+  }
 
   /** Errors: QuorateClientError. */
   static async open(client: StoreClient, prefix: string): Promise<Target> {
@@ -53,37 +51,14 @@ export class Target {
     return new Target(client, header!.revision);
   }
 
-  /** Groups the items so that each group fits into a request. A large item is a group by itself. */
-  async *batches<Item extends WantedPair>(
-    items: AsyncIterable<Item> | Iterable<Item>,
-  ): AsyncGenerator<Item[]> {
-    let batch: Item[] = [];
-    let bytes = 0;
-    for await (const item of items) {
-      const isFull = batch.length >= this.operationsMax || bytes + requestBytes(item) > this.requestBytesMax;
-      if (isFull && batch.length > 0) {
-        yield batch;
-        [batch, bytes] = [[], 0];
-      }
-      batch.push(item);
-      bytes += requestBytes(item);
-    }
-    if (batch.length > 0) yield batch;
-  }
-
-  /** True if the error says that a request with these items is beyond a limit. Later batches are then smaller. */
-  learnsFrom(error: unknown, items: readonly WantedPair[]): boolean {
-    if (isTooManyOperations(error))
-      this.operationsMax = Math.min(this.operationsMax, Math.ceil(items.length / 2));
-    else if (isTooLarge(error))
-      this.requestBytesMax = Math.min(this.requestBytesMax, sumOfRequestBytes(items) / 2);
-    else return false;
-    return true;
-  }
-
-  /** Reads the keys' states at the start revision, or their current states if that was compacted. Errors: QuorateClientError. */
-  statesAtStart(items: readonly WantedPair[]): Promise<readonly KeyState[]> {
-    return this.atStart((revision) => this.states(items, revision));
+  /** Yields the items in batches, with their states at the start revision, or their current states if that was compacted. Errors: QuorateClientError. */
+  statesAtStart<Item extends WantedPair>(
+    all: AsyncIterable<Item>,
+  ): AsyncIterable<{ readonly items: readonly Item[]; readonly states: readonly KeyState[] }> {
+    return this.reads.window.map(this.limits.batches(all), async (items) => ({
+      items,
+      states: await this.atStart((revision) => this.states(items, revision)),
+    }));
   }
 
   /** `revision`: 0 for the newest. Errors: QuorateClientError. */
@@ -107,8 +82,7 @@ export class Target {
     revision: bigint,
   ): AsyncGenerator<readonly (KeyValue | undefined)[]> {
     for (let done = 0; done < items.length;) {
-      const part = items.slice(done, done + Math.min(this.readKeys, this.operationsMax));
-      const found = await this.read(part, revision);
+      const found = await this.read(items.slice(done, done + this.limits.itemsMax), revision);
       done += found.length;
       yield found;
     }
@@ -116,10 +90,11 @@ export class Target {
 
   /** The keys of a prefix, in order. Errors: QuorateClientError. */
   async *keysAtStart(prefix: string): AsyncGenerator<{ keys: readonly string[]; remaining: number }> {
-    const pages = boundedPages(prefixSpan(latin1ToBytes(prefix)), (key, range) =>
-      this.atStart((revision) =>
-        callWithRetries(() => this.client.kv.get(key, { ...range, revision, keysOnly: true })),
-      ),
+    // Pages without values say nothing about the size of the other reads.
+    const pages = new PacedReads(this.client.watches.callMs).pages(
+      prefixSpan(latin1ToBytes(prefix)),
+      (key, options) =>
+        this.atStart((revision) => this.client.kv.get(key, { ...options, revision, keysOnly: true })),
     );
     for await (const { kvs, count } of pages)
       yield { keys: kvs.map(({ key }) => bytesToLatin1(key)), remaining: Number(count) - kvs.length };
@@ -129,26 +104,22 @@ export class Target {
     return (await callWithRetries(() => this.client.leases.timeToLive(id))).TTL >= 0n;
   }
 
-  /** Returns nothing if it must be asked for fewer keys. */
-  private async read(
-    items: readonly WantedPair[],
-    revision: bigint,
-  ): Promise<readonly (KeyValue | undefined)[]> {
-    const txn = this.client.txn().then(...items.map(({ key }) => get(latin1ToBytes(key), { revision })));
-    try {
-      const { responses } = await callWithRetries(() => txn.commit());
-      const found = responses.map(({ response }) =>
-        response?.$case === "responseRange" ? response.value.kvs[0] : undefined,
-      );
-      const bytes = found.reduce((sum, kv) => sum + (kv?.value.length ?? 0), 1);
-      this.readKeys = Math.ceil((answerBytes * items.length) / bytes);
-      return found;
-    } catch (error) {
-      if (items.length === 1) throw error;
-      if (isTooLarge(error)) this.readKeys = fewerKeys(items.length);
-      else if (!this.learnsFrom(error, items)) throw error;
-      return [];
-    }
+  /** Reads as many of the first items as fit into one call. Returns nothing if the members refuse so many operations. */
+  private read(items: readonly WantedPair[], revision: bigint): Promise<readonly (KeyValue | undefined)[]> {
+    const send = async (keys: number, options: TransferOptions) => {
+      const part = items.slice(0, keys);
+      const txn = this.client.txn().then(...part.map(({ key }) => get(latin1ToBytes(key), { revision })));
+      try {
+        const { responses } = await txn.commit(options);
+        return responses.map(({ response }) =>
+          response?.$case === "responseRange" ? response.value.kvs[0] : undefined,
+        );
+      } catch (error) {
+        if (keys > 1 && isTooManyOperations(error) && this.limits.learnsFrom(error, part)) return [];
+        throw error;
+      }
+    };
+    return this.reads.read({ keysMax: items.length, send, pairsOf: (found) => found });
   }
 
   private async atStart<Answer>(read: (revision: bigint) => Promise<Answer>): Promise<Answer> {

@@ -8,7 +8,6 @@
 
 import { bytesToLatin1 } from "../../base/bytes.js";
 import type { ChangeKind, KeyState } from "../../base/exchange/verdict.js";
-import { mapConcurrently } from "./calls.js";
 import { ClusterChanges } from "./cluster-changes.js";
 import { changesOf, type History, narrowed, requireRevisions } from "./history.js";
 import type { Change } from "./import-plan.js";
@@ -72,12 +71,8 @@ export class UndoPlan extends Tally implements WritePlan {
     const count = await this.readRevisions();
     if (this.deleted.size > 0) await this.readLaterDeletions();
     await this.steps.flush();
-    const compared = mapConcurrently(target.batches(this.reversals()), async (items) => ({
-      items,
-      states: await target.statesAtStart(items),
-    }));
     let done = 0;
-    for await (const { items, states } of compared) {
+    for await (const { items, states } of target.statesAtStart(this.reversals())) {
       for (const [at, reversal] of items.entries()) await this.decide(reversal, states[at]!);
       await onBatch?.();
       done += items.length;

@@ -7,13 +7,15 @@ import { latin1ToBytes } from "../../base/bytes.js";
 import type { ChangeKind } from "../../base/exchange/verdict.js";
 import { bytesAsText, escapeControls } from "../../base/text/printed-text.js";
 import { GrpcCode, isClientError } from "../errors.js";
+import type { CallOptions } from "../options.js";
 import { compare, del, put } from "../services/operation.js";
-import type { TxnBuilder } from "../services/txn.js";
-import { callWithRetries, isDenied, mapConcurrently } from "./calls.js";
+import type { TxnBuilder, TxnResult } from "../services/txn.js";
+import { callWithRetries, isDenied } from "./calls.js";
 import { ChangeError } from "./change-error.js";
 import type { Change } from "./import-plan.js";
 import { QuotaGuard } from "./quota-guard.js";
-import { sumOfRequestBytes, type Target } from "./target.js";
+import type { Target } from "./target.js";
+import { TransferWindow } from "./transfer-window.js";
 
 /** Members may have raised limits, so up to this size a single transaction is tried. etcd recommends no larger request. */
 const singleBytesMax = 10 * 1024 * 1024;
@@ -50,12 +52,15 @@ export class Writer {
   foundWritten = 0;
   /** Undefined if the user may not see how full the store is. */
   private quota: QuotaGuard | undefined;
+  private readonly window: TransferWindow;
 
   constructor(
     private readonly options: WriterOptions,
     readonly plan: WritePlan,
     private readonly target: Target,
-  ) {}
+  ) {
+    this.window = new TransferWindow(target.client.watches.callMs);
+  }
 
   get writtenCount(): number {
     return this.written.create + this.written.change + this.written.delete;
@@ -120,14 +125,14 @@ export class Writer {
 
   /** Errors: ChangeError, QuorateClientError. */
   async writeInBatches(): Promise<void> {
-    for await (const _ of mapConcurrently(this.admitted(), (batch) => this.writeBatch(batch)))
+    for await (const _ of this.window.map(this.admitted(), (batch) => this.writeBatch(batch)))
       this.options.onProgress?.(this.writtenCount + this.conflicts);
   }
 
   private async *admitted(): AsyncGenerator<readonly Change[], void, undefined> {
-    for await (const batch of this.target.batches(this.plan.changes())) {
+    for await (const batch of this.target.limits.batches(this.plan.changes(), this.window)) {
       this.checkSignal();
-      const bytes = sumOfRequestBytes(batch);
+      const bytes = this.target.limits.sumOfBytes(batch);
       await callWithRetries(async () => this.quota?.check(bytes), this.options.signal);
       this.quota?.noteWritten(bytes);
       yield batch;
@@ -141,7 +146,7 @@ export class Writer {
   private async writeBatch(changes: readonly Change[]): Promise<void> {
     if (await this.fits(changes, () => this.write(changes))) return;
     if (changes.length === 1) throw tooLarge(changes[0]!);
-    for await (const batch of this.target.batches(changes)) await this.writeBatch(batch);
+    for await (const batch of this.target.limits.batches(changes)) await this.writeBatch(batch);
   }
 
   private async fits(changes: readonly Change[], send: () => Promise<unknown>): Promise<boolean> {
@@ -149,22 +154,32 @@ export class Writer {
       await send();
       return true;
     } catch (error) {
-      if (this.target.learnsFrom(error, changes)) return false;
+      if (this.target.limits.learnsFrom(error, changes)) return false;
       throw error;
     }
   }
 
   /** Sends the changes with conditions that never hold. The members check their size and the permissions all the same. */
   private probe(changes: readonly Change[]): Promise<unknown> {
-    const txn = this.txnOf(changes, { isProbe: true });
-    return callWithRetries(() => txn.commit(), this.options.signal);
+    return this.commit(changes, { isProbe: true });
+  }
+
+  private commit(changes: readonly Change[], kind: { readonly isProbe: boolean }): Promise<TxnResult> {
+    const { signal } = this.options;
+    const txn = this.txnOf(changes, kind);
+    const bytes = this.target.limits.sumOfBytes(changes);
+    const send = (options: CallOptions): Promise<TxnResult> => txn.commit(options);
+    // A signal does not prevent a retry, which finds out what became of the attempt before it.
+    return callWithRetries(
+      (retry) => this.window.send({ bytes, send, signal: retry === 0 ? signal : undefined }),
+      signal,
+    );
   }
 
   private async write(changes: readonly Change[]): Promise<void> {
     for (let rest = changes; rest.length > 0;) {
-      const txn = this.txnOf(rest, { isProbe: false });
       try {
-        const { succeeded, header } = await callWithRetries(() => txn.commit(), this.options.signal);
+        const { succeeded, header } = await this.commit(rest, { isProbe: false });
         if (succeeded) {
           this.revisions.push(header!.revision);
           for (const { kind } of rest) this.written[kind]++;

@@ -50,10 +50,16 @@ function timeLeft(deadlineMs: number): number | undefined {
   return deadlineMs === Infinity ? undefined : deadlineMs - performance.now();
 }
 
+interface UnaryCall extends SentCall {
+  readonly sendBytesMax: number;
+  /** If set, each part of the answer calls it, and starts the timeout again. */
+  readonly onData: (() => void) | undefined;
+}
+
 export async function sendUnary<Request, Response>(
   method: ClientMethod<Request, Response>,
   request: Request,
-  { target, deadlineMs, signal, sendBytesMax }: SentCall & { readonly sendBytesMax: number },
+  { target, deadlineMs, signal, sendBytesMax, onData }: UnaryCall,
 ): Promise<Response> {
   if (signal?.aborted === true) throw canceledBy(signal);
   const bytes = encoded(method, request);
@@ -64,7 +70,7 @@ export async function sendUnary<Request, Response>(
   const { channel, metadata } = target;
   const timeoutMs = timeLeft(deadlineMs);
   try {
-    const answer = await channel.grpc!.unary(method.path, bytes, { timeoutMs, metadata, signal });
+    const answer = await channel.grpc!.unary(method.path, bytes, { timeoutMs, metadata, signal, onData });
     return withJson(method.decode(answer));
   } catch (error) {
     if (!(error instanceof RpcStatus)) throw error;

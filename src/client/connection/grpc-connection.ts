@@ -100,8 +100,9 @@ export class GrpcConnection implements Connection {
     for (const attempts = this.attempts(options, deadlineMs); ; await attempts.pause()) {
       const target = await this.prepare(method, options, deadlineMs, trace);
       try {
+        const onData = options.isIdleTimeout ? () => this.silence.noteAnswering(target.channel) : undefined;
         const send = (signal: AbortSignal | undefined): Promise<Response> =>
-          sendUnary(method, request, { target, deadlineMs, signal, sendBytesMax: this.sendBytesMax });
+          sendUnary(method, request, { target, deadlineMs, signal, sendBytesMax: this.sendBytesMax, onData });
         if (!target.hasOthers) return await send(options.signal);
         if (method.waits !== true) {
           const repeat = (): Promise<Response> => {

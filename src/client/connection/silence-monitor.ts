@@ -70,8 +70,7 @@ export class SilenceMonitor {
       };
       const answered = (response: Response): void => {
         end();
-        activity.hasAnswered = true;
-        activity.probing?.end(channel);
+        this.noteAnswering(channel);
         resolve(response);
       };
       call.then(answered, (error: unknown) => {
@@ -79,6 +78,13 @@ export class SilenceMonitor {
         reject(error);
       });
     });
+  }
+
+  /** An answer of this member has arrived, or a part of a long one. */
+  noteAnswering(channel: EndpointChannel): void {
+    const activity = this.activityOf(channel);
+    activity.hasAnswered = true;
+    activity.probing?.end(channel);
   }
 
   /** Resolves when the running probe of this member ends; undefined if none is running. */

@@ -21,6 +21,8 @@ export interface CallEvents {
   onMessage(bytes: Uint8Array): void;
   /** Returns memory for a response that arrives in several frames. If it throws RpcStatus, the call ends. Default: new memory. */
   readonly memory?: MessageMemory;
+  /** Called for each DATA frame. If it is set, the timeout starts again with each, and the server is told no deadline. */
+  readonly onData?: (() => void) | undefined;
   /** There is room for more messages, after `write` returned false. */
   onDrain(): void;
   /** The call has ended; `StatusCode.Ok` on success. */
@@ -126,6 +128,11 @@ export class ClientCall implements StreamHandler {
 
   data(bytes: Buffer, start: number, end: number, endStream: boolean): void {
     if (this.over) return;
+    const { onData } = this.deps.events;
+    if (onData !== undefined) {
+      this.timer?.refresh();
+      onData();
+    }
     try {
       this.reader.push(bytes, start, end);
     } catch (error) {

@@ -84,6 +84,8 @@ interface UnaryOptions {
   readonly timeoutMs: number | undefined;
   readonly metadata: CallMetadata;
   readonly signal?: AbortSignal | undefined;
+  /** See `CallEvents`. */
+  readonly onData?: (() => void) | undefined;
 }
 
 /**
@@ -213,7 +215,7 @@ export class GrpcChannel implements ConnectionOwner {
     const start = (): void => {
       this.running++;
       if (this.running === 1 && this.options.holdsProcess === false) this.socket.ref();
-      call.start(this.headBlock(path, metadata, timeoutMs));
+      call.start(this.headBlock(path, metadata, events.onData === undefined ? timeoutMs : undefined));
     };
     if (this.hasRoom) start();
     else this.queue.set(call, start);
@@ -224,7 +226,7 @@ export class GrpcChannel implements ConnectionOwner {
   unary(
     path: string,
     message: Uint8Array | readonly Uint8Array[],
-    { timeoutMs, metadata, signal }: UnaryOptions,
+    { timeoutMs, metadata, signal, onData }: UnaryOptions,
   ): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       let response: Uint8Array | undefined;
@@ -233,6 +235,7 @@ export class GrpcChannel implements ConnectionOwner {
         onMessage: (bytes) => {
           response = bytes;
         },
+        onData,
         onDrain: () => {},
         onEnd: (status) => {
           stopListening();

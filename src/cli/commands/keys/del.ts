@@ -6,7 +6,6 @@ import { printableName, quoteBytes } from "../../../base/go/format.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
 import { pause } from "../../../base/timers.js";
 import { type KeyRange, toKeyRange } from "../../../client/bytes.js";
-import { boundedPages } from "../../../client/changes/calls.js";
 import type { DeleteOptions } from "../../../client/index.js";
 import type { CommandContext, CommandSpec } from "../../command.js";
 import { badArguments } from "../../failure.js";
@@ -95,13 +94,14 @@ export const delCommand: CommandSpec = {
 /** Only the format simple lists the keys. The others have their number. */
 async function listKeys({ host, session: open }: CommandContext, { key, rangeEnd }: KeyRange): Promise<void> {
   const session = await open();
-  const { kv } = session.client();
+  const { kv, watches } = session.client();
   const { count, header } = await kv.get(key, { rangeEnd, countOnly: true });
   if (session.printer.format !== "simple")
     return session.printer.print({ kind: "del", response: { header, deleted: count, prevKvs: [] } });
   const get = (from: Uint8Array, page: object) =>
     kv.get(from, { ...page, keysOnly: true, revision: header!.revision });
-  for await (const { kvs } of boundedPages({ key, rangeEnd }, get))
+  const { PacedReads } = await import("../../../client/changes/paced-reads.js");
+  for await (const { kvs } of new PacedReads(watches.callMs).pages({ key, rangeEnd }, get))
     await host.outAndWait(kvs.map((kv) => `delete ${printableName(kv.key)}\n`).join(""));
   host.out(`Dry run, nothing was deleted: ${count} ${count === 1n ? "key" : "keys"}\n`);
 }

@@ -6,14 +6,27 @@ import { intFlag, secretFlag, switchFlag, textFlag } from "../../../base/flags/f
 import type { FlagValues } from "../../../base/flags/flag-values.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
 import { setInterval } from "../../../base/timers.js";
-import { del, put, type QuorateClient, type WatchEvent, type Watcher } from "../../../client/index.js";
+import { toKeyRange } from "../../../client/bytes.js";
+import { messageBytes } from "../../../client/changes/calls.js";
+import { PacedReads } from "../../../client/changes/paced-reads.js";
+import { RequestLimits } from "../../../client/changes/request-limits.js";
+import { TransferWindow } from "../../../client/changes/transfer-window.js";
+import {
+  del,
+  type KeyValue,
+  put,
+  type QuorateClient,
+  type WatchEvent,
+  type Watcher,
+} from "../../../client/index.js";
 import type { CommandSpec } from "../../command.js";
 import { badArguments, onlyArgument } from "../../failure.js";
 import { globalFlags } from "../../global-flags.js";
+import { Progress } from "../../progress.js";
 import { openSession, reportSilence } from "../../session.js";
 
-/** Keys that are read at once and then written at the same time. */
-const pageKeys = 100;
+/** The framing of a put in a transaction. */
+const putOverheadBytes = 16;
 const reportIntervalMs = 30_000;
 /** A mirror runs for weeks, so it waits for a cluster that can not be reached. */
 const patient = { timeoutMs: Number.POSITIVE_INFINITY };
@@ -36,6 +49,8 @@ changes every 30 seconds. Leases are not copied.`,
     secretFlag("dest-password", "password of --dest-user"),
   ],
   hasNoDeadline: true,
+  drawsScreen: true,
+  messageBytes,
   async run({ flags, host, positional, session }) {
     const destination = onlyArgument(positional, "make-mirror takes one destination argument");
     const rename = renaming(flags);
@@ -43,12 +58,17 @@ changes every 30 seconds. Leases are not copied.`,
     if (opsMax < 1) throw badArguments("--max-txn-ops must be at least 1");
     const source = (await session()).client();
     const other = await openSession(destinationFlags(flags, destination), { ...host, environment: {} });
+    const progress = new Progress(host, String);
     const mirror = new Mirror(source, other.client(), {
       prefix: argumentBytes(flags.text("prefix")),
       rename,
       opsMax,
+      progress,
     });
-    const report = setInterval(() => host.out(`${mirror.copied}\n`), reportIntervalMs);
+    const report = setInterval(() => {
+      progress.end();
+      host.out(`${mirror.copied}\n`);
+    }, reportIntervalMs);
     const over = new AbortController();
     try {
       await other.logIn();
@@ -87,17 +107,25 @@ interface MirrorOptions {
   readonly prefix: Uint8Array;
   readonly rename: (key: Uint8Array) => Uint8Array;
   readonly opsMax: number;
+  /** Shows the first copy. */
+  readonly progress: Progress;
 }
 
 class Mirror {
   /** Keys and changes written so far. */
   copied = 0;
+  private readonly window: TransferWindow;
+  private readonly limits: RequestLimits<KeyValue>;
 
   constructor(
     private readonly source: QuorateClient,
     private readonly destination: QuorateClient,
     private readonly options: MirrorOptions,
-  ) {}
+  ) {
+    this.window = new TransferWindow(destination.watches.callMs);
+    const bytesOf = ({ key, value }: KeyValue): number => key.length + value.length + putOverheadBytes;
+    this.limits = new RequestLimits(bytesOf, options.opsMax);
+  }
 
   /** Copies the changes from a revision on, or all keys and then their changes. */
   async run(from: bigint): Promise<void> {
@@ -112,14 +140,41 @@ class Mirror {
 
   /** Copies the keys as of one revision, which it returns. */
   private async copyAll(): Promise<bigint> {
-    const { prefix, rename } = this.options;
-    let revision = 0n;
-    for await (const page of this.source.kv.pages(prefix, { pageKeysMax: pageKeys, ...patient })) {
-      revision ||= page.header!.revision;
-      await Promise.all(page.kvs.map((kv) => this.destination.kv.put(rename(kv.key), kv.value, patient)));
-      this.copied += page.kvs.length;
+    const { source, window } = this;
+    const { prefix, progress } = this.options;
+    const { header, count } = await source.kv.get(prefix, { prefix: true, countOnly: true, ...patient });
+    const pages = new PacedReads(source.watches.callMs).pages(
+      toKeyRange(prefix, { prefix: true }),
+      (key, page) => source.kv.get(key, { ...page, revision: header.revision, ...patient }),
+    );
+    async function* pairs(): AsyncGenerator<KeyValue, void, undefined> {
+      for await (const { kvs } of pages) yield* kvs;
     }
-    return revision;
+    try {
+      for await (const _ of window.map(this.limits.batches(pairs(), window), (kvs) => this.copy(kvs)))
+        progress.show(this.copied, Number(count));
+    } finally {
+      progress.end();
+    }
+    return header.revision;
+  }
+
+  /** A write without an answer is not sent again: it has no condition, so its first copy could overwrite a later change. */
+  private async copy(kvs: readonly KeyValue[]): Promise<void> {
+    const { rename } = this.options;
+    const txn = this.destination.txn().then(...kvs.map(({ key, value }) => put(rename(key), value)));
+    // A put is smaller than its transaction, so each key that the source has accepted fits.
+    const send = (): Promise<unknown> =>
+      kvs.length > 1
+        ? txn.commit(patient)
+        : this.destination.kv.put(rename(kvs[0]!.key), kvs[0]!.value, patient);
+    try {
+      await this.window.send({ bytes: this.limits.sumOfBytes(kvs), send });
+      this.copied += kvs.length;
+    } catch (error) {
+      if (kvs.length === 1 || !this.limits.learnsFrom(error, kvs)) throw error;
+      for await (const batch of this.limits.batches(kvs)) await this.copy(batch);
+    }
   }
 
   /** Copies all changes after a revision. Each transaction of the source is one at the destination, if it is small enough. */

@@ -4,11 +4,16 @@
  * stopped and run again at any time.
  */
 
-import { concatBytes } from "../../../base/bytes.js";
+import { concatBytes, partsBytes } from "../../../base/bytes.js";
 import { printableName } from "../../../base/go/format.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
+import { toKeyRange } from "../../../client/bytes.js";
+import { callWithRetries, messageBytes } from "../../../client/changes/calls.js";
+import { PacedReads } from "../../../client/changes/paced-reads.js";
 import { QuotaGuard } from "../../../client/changes/quota-guard.js";
-import { isTooLarge, isTooManyOperations } from "../../../client/errors.js";
+import { RequestLimits } from "../../../client/changes/request-limits.js";
+import { TransferWindow } from "../../../client/changes/transfer-window.js";
+import { isTooLarge } from "../../../client/errors.js";
 import {
   compare,
   del,
@@ -17,18 +22,14 @@ import {
   type KeyValue,
   put,
   type QuorateClient,
-  type TxnBuilder,
+  type TxnResult,
 } from "../../../client/index.js";
 import type { CommandSpec } from "../../command.js";
+import { Report } from "../../exchange/report.js";
 import { badArguments, type CliFailure, cliError } from "../../failure.js";
-import { Progress } from "../../progress.js";
 
 /** Each key needs two conditions, and a member accepts 128 in a transaction (`--max-txn-ops`). */
 const stepKeysMax = 64;
-/** The first answer has so few, because the values may be large. */
-const firstKeys = 8;
-/** A member accepts 1.5 MiB in a request (`--max-request-bytes`). A larger value than this has a step to itself. */
-const stepBytesMax = 1024 * 1024;
 /** The most oversized keys that one message names. */
 const largestKeysMax = 10;
 /** The store's overhead for moving one key, besides its names and value: the records of a put and of a deletion. */
@@ -46,6 +47,7 @@ The old values stay in the store until the next compaction, so it needs space fo
 and that each key fits into a request.`,
   examples: "  quorate rename app/config/ shop/config/",
   drawsScreen: true,
+  messageBytes,
   async run({ positional, host, session }) {
     const [from, to] = positional.map(argumentBytes);
     if (from === undefined || to === undefined || positional.length > 2)
@@ -53,17 +55,17 @@ and that each key fits into a request.`,
     if (startsWith(from, to) || startsWith(to, from))
       throw badArguments("one prefix begins with the other, so that both would have keys in common");
     const client = (await session()).client();
-    const progress = new Progress(host, String);
-    const rename = new Rename(client, { from, to, onMoved: (moved, all) => progress.show(moved, all) });
+    const report = new Report(host, "rename", false);
+    const rename = new Rename(client, { from, to, report });
     try {
       await rename.run();
     } catch (error) {
-      progress.end();
+      report.endProgress();
       if (rename.moved > 0)
         host.error(`${rename.moved} keys were moved. Run the command again for the rest.\n`);
       throw error;
     }
-    progress.end();
+    report.endProgress();
     host.out(`${rename.moved} keys were moved from ${printableName(from)} to ${printableName(to)}\n`);
   },
 };
@@ -75,14 +77,15 @@ function startsWith(bytes: Uint8Array, start: Uint8Array): boolean {
 interface RenameOptions {
   readonly from: Uint8Array;
   readonly to: Uint8Array;
-  readonly onMoved: (moved: number, all: number) => void;
+  readonly report: Report;
 }
 
 class Rename {
   moved = 0;
   private all = 0;
-  private stepKeys = stepKeysMax;
-  private stepBytes = stepBytesMax;
+  private readonly limits = new RequestLimits((kv: KeyValue) => this.requestBytes(kv), stepKeysMax);
+  private readonly reads: PacedReads;
+  private readonly writes: TransferWindow;
   private readonly quota: QuotaGuard;
   /** How often somebody changed a key just before it moved, by name. */
   private readonly changes = new Map<string, number>();
@@ -92,27 +95,34 @@ class Rename {
     private readonly options: RenameOptions,
   ) {
     this.quota = new QuotaGuard(client);
+    this.reads = new PacedReads(client.watches.callMs);
+    this.writes = new TransferWindow(client.watches.callMs);
   }
 
   /** Errors: CliFailure if a key exists under both names, is too large or changes all the time, or if the store lacks free space; QuorateClientError. */
   async run(): Promise<void> {
     await this.checkAll();
     // Again until nothing is left: keys that somebody changed stay for the next time.
-    while (await this.eachStep((kvs) => this.move(kvs)));
+    for (let hasKeys = true; hasKeys;) {
+      hasKeys = false;
+      for await (const _ of this.writes.map(this.admitted(), (kvs) => this.move(kvs))) hasKeys = true;
+    }
   }
 
   /** Finds what would stop the command halfway, before anything has moved. */
   private async checkAll(): Promise<void> {
     let storedBytes = 0;
     let largest: readonly KeyValue[] = [];
-    await this.eachStep(async (kvs) => {
-      await this.checkFree(kvs);
+    for await (const kvs of this.reads.window.map(this.limits.batches(this.pairs()), (kvs) =>
+      this.checkFree(kvs),
+    )) {
       this.all += kvs.length;
+      this.options.report.showProgress("Checking", this.all, undefined);
       storedBytes += this.storedBytes(kvs);
       largest = [...largest, ...kvs]
         .sort((a, b) => this.requestBytes(b) - this.requestBytes(a))
         .slice(0, largestKeysMax);
-    });
+    }
     if (this.all === 0) return;
     await this.quota.requireCopy(storedBytes);
     await this.checkSizes(largest);
@@ -123,7 +133,7 @@ class Rename {
     const refused: KeyValue[] = [];
     for (const kv of largest) {
       try {
-        await this.moving([kv], "<").commit();
+        await this.send([kv], "<");
         break;
       } catch (error) {
         if (!isTooLarge(error)) throw error;
@@ -149,50 +159,36 @@ class Rename {
     return key.length - this.options.from.length + this.options.to.length;
   }
 
-  /** Returns false if there was no key. */
-  private async eachStep(act: (kvs: readonly KeyValue[]) => Promise<void>): Promise<boolean> {
-    const pages = this.client.kv.pages(this.options.from, {
-      // A long run must survive a compaction, and each step checks its keys.
-      sameRevision: false,
-      firstPageKeys: firstKeys,
-      pageBytes: stepBytesMax,
-      pageKeysMax: this.stepKeys,
-    });
-    let hasKeys = false;
-    for await (const { kvs } of pages) {
-      hasKeys ||= kvs.length > 0;
-      for (const part of this.parts(kvs)) await act(part);
-    }
-    return hasKeys;
+  /** Each page is read at the newest revision: a long run must survive a compaction, and each step checks its keys. */
+  private async *pairs(): AsyncGenerator<KeyValue, void, undefined> {
+    const range = toKeyRange(this.options.from, { prefix: true });
+    for await (const { kvs } of this.reads.pages(range, (key, page) => this.client.kv.get(key, page)))
+      yield* kvs;
   }
 
-  /** Divides the keys of one answer so that each part fits into a request. */
-  private *parts(kvs: readonly KeyValue[]): Generator<readonly KeyValue[]> {
-    let part: KeyValue[] = [];
-    let bytes = 0;
-    for (const kv of kvs) {
-      if (
-        part.length >= this.stepKeys ||
-        (part.length > 0 && bytes + this.requestBytes(kv) > this.stepBytes)
-      ) {
-        yield part;
-        [part, bytes] = [[], 0];
-      }
-      part.push(kv);
-      bytes += this.requestBytes(kv);
+  private async *admitted(): AsyncGenerator<readonly KeyValue[], void, undefined> {
+    for await (const kvs of this.limits.batches(this.pairs(), this.writes)) {
+      const bytes = this.storedBytes(kvs);
+      await this.quota.check(bytes);
+      this.quota.noteWritten(bytes);
+      yield kvs;
     }
-    if (part.length > 0) yield part;
   }
 
   private newName(key: Uint8Array): Uint8Array {
     return concatBytes([this.options.to, key.subarray(this.options.from.length)]);
   }
 
-  private async checkFree(kvs: readonly KeyValue[]): Promise<void> {
+  /** Returns `kvs` if none of their new names is taken. */
+  private async checkFree(kvs: readonly KeyValue[]): Promise<readonly KeyValue[]> {
     const names = kvs.map(({ key }) => this.newName(key));
     const txn = this.client.txn().if(...names.map((name) => compare(name, "version", "=", 0)));
-    if (await this.commit(txn, kvs)) return;
-    for (const { key } of kvs) await this.refuseTaken(key);
+    const bytes = partsBytes(names);
+    const check = callWithRetries(() =>
+      this.reads.window.send({ bytes, send: (options) => txn.commit(options) }),
+    );
+    if (!(await this.succeeds(check, kvs))) for (const { key } of kvs) await this.refuseTaken(key);
+    return kvs;
   }
 
   private async refuseTaken(key: Uint8Array): Promise<void> {
@@ -204,12 +200,9 @@ class Rename {
   }
 
   private async move(kvs: readonly KeyValue[]): Promise<void> {
-    const bytes = this.storedBytes(kvs);
-    await this.quota.check(bytes);
-    if (await this.commit(this.moving(kvs), kvs)) {
-      this.quota.noteWritten(bytes);
+    if (await this.succeeds(this.send(kvs), kvs)) {
       this.moved += kvs.length;
-      this.options.onMoved(this.moved, Math.max(this.all, this.moved));
+      this.options.report.showProgress("Moving", this.moved, Math.max(this.all, this.moved));
       return;
     }
     if (kvs.length > 1) {
@@ -225,8 +218,8 @@ class Rename {
     throw cliError(`${printableName(key)} changes all the time: stop the clients that write it`);
   }
 
-  /** Builds the transaction that renames `kvs`. With the comparison "<", it has no effect. */
-  private moving(kvs: readonly KeyValue[], comparison: "=" | "<" = "="): TxnBuilder {
+  /** Renames `kvs`. With the comparison "<", it has no effect. It is not sent again after a lost answer, which would look like a taken name. */
+  private send(kvs: readonly KeyValue[], comparison: "=" | "<" = "="): Promise<TxnResult> {
     const txn = this.client.txn();
     for (const { key, value, modRevision, lease } of kvs) {
       const name = this.newName(key);
@@ -234,23 +227,18 @@ class Rename {
         .if(compare(key, "mod", "=", modRevision), compare(name, "version", comparison, 0))
         .then(put(name, value, { lease }), del(key));
     }
-    return txn;
+    return this.writes.send({ bytes: this.limits.sumOfBytes(kvs), send: (options) => txn.commit(options) });
   }
 
-  /** Commits a batch. Returns false if a condition does not hold, or if a smaller batch may still succeed. */
-  private async commit(txn: TxnBuilder, kvs: readonly KeyValue[]): Promise<boolean> {
+  /** Returns false if a condition does not hold, or if a smaller batch may still succeed. */
+  private async succeeds(commit: Promise<TxnResult>, kvs: readonly KeyValue[]): Promise<boolean> {
     try {
-      return (await txn.commit()).succeeded;
+      return (await commit).succeeded;
     } catch (error) {
       // The lease of a key has ended, and the key with it.
       if (isClientError(error, GrpcCode.NotFound)) return false;
-      // The members have a lower --max-request-bytes or --max-txn-ops.
-      if (isTooLarge(error)) {
-        if (kvs.length === 1) throw tooLarge(kvs);
-        this.stepBytes = kvs.reduce((sum, kv) => sum + this.requestBytes(kv), 0) / 2;
-      } else if (kvs.length > 1 && isTooManyOperations(error)) {
-        this.stepKeys = Math.floor(kvs.length / 2);
-      } else throw error;
+      if (kvs.length === 1 && isTooLarge(error)) throw tooLarge(kvs);
+      if (kvs.length === 1 || !this.limits.learnsFrom(error, kvs)) throw error;
       return false;
     }
   }
