@@ -1,6 +1,6 @@
 /** Exponential backoff. It is pure, so callers add their own jitter. */
 
-interface Backoff {
+export interface Backoff {
   readonly firstMs: number;
   readonly msMax: number;
   /** Default: 2. */

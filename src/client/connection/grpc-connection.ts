@@ -11,7 +11,6 @@ import { noDataText } from "../../base/etcd/refusal-texts.js";
 import type { CallMessage } from "../diagnostics-messages.js";
 import {
   AuthError,
-  canceledBy,
   GrpcCode,
   isClientError,
   isOverload,
@@ -19,25 +18,24 @@ import {
   learnerText,
   QuorateClientError,
   refusingRole,
-  TlsError,
   unsentError,
 } from "../errors.js";
 import { clientLimits } from "../limits.js";
 import type { ConnectOptions, EndpointCallOptions } from "../options.js";
 import { checkOptions } from "../unknown-options.js";
 import { Attempts } from "./attempts.js";
-import { awaitWithin, deadlineAfter, openDuplex, openStream, sendUnary } from "./call.js";
+import { deadlineAfter, openDuplex, openStream, sendUnary } from "./call.js";
 import { toQuorateError } from "./call-error.js";
 import type { CallTarget } from "./call-target.js";
 import { ChannelSet } from "./channel.js";
 import type { ClientMethod, Connection, DuplexHandlers, DuplexStream } from "./connection.js";
 import { publishRetry, traceCall } from "./diagnostics.js";
 import type { Dial, EndpointChannel } from "./endpoint-channel.js";
-import { metadataOf } from "./headers.js";
 import { HomeKeeper } from "./home-endpoint.js";
 import { MemberListPoller } from "./member-list-poller.js";
 import { SilenceMonitor } from "./silence-monitor.js";
-import { isLogin, noToken, TokenSource } from "./token.js";
+import { TargetChooser } from "./target-chooser.js";
+import { TokenSource } from "./token.js";
 import { whileServing } from "./waiting-call.js";
 
 export class GrpcConnection implements Connection {
@@ -46,13 +44,13 @@ export class GrpcConnection implements Connection {
   private readonly poller: MemberListPoller | undefined;
   private readonly silence: SilenceMonitor;
   private readonly tokens: TokenSource;
+  private readonly targets: TargetChooser;
   private readonly moveListeners = new Set<() => void>();
   /** The endpoint of each open bidirectional stream, with a function that breaks the stream. */
   private readonly duplexTargets = new Map<CallTarget, (error: QuorateClientError) => void>();
   /** One function for each open stream, which ends it. */
   private readonly openStreams = new Set<() => void>();
   readonly callMs: number;
-  private readonly dialMs: number;
   private readonly sendBytesMax: number;
 
   constructor(options: ConnectOptions, dial: Dial) {
@@ -61,7 +59,6 @@ export class GrpcConnection implements Connection {
         throw unsentError(GrpcCode.InvalidArgument, `timeouts.${name} is not a number`);
     }
     this.callMs = options.timeouts?.callMs ?? clientLimits.clientCallMs;
-    this.dialMs = options.timeouts?.dialMs ?? clientLimits.clientDialMs;
     const authMs = options.timeouts?.authMs ?? this.callMs;
     this.tokens = new TokenSource(options.auth, authMs, this);
     this.channels = new ChannelSet(options, dial);
@@ -76,6 +73,9 @@ export class GrpcConnection implements Connection {
       probe: ({ endpoint }, signal) => this.home.isHealthy(endpoint.name, signal),
       replace: (silent, serving) => this.replace(silent, serving),
     });
+    const { channels, home, poller, silence, tokens } = this;
+    const dialMs = options.timeouts?.dialMs ?? clientLimits.clientDialMs;
+    this.targets = new TargetChooser(dialMs, { channels, home, poller, silence, tokens });
   }
 
   unary<Request, Response>(
@@ -98,7 +98,7 @@ export class GrpcConnection implements Connection {
     checkOptions(options);
     const deadlineMs = deadlineAfter(options.timeoutMs ?? this.callMs);
     for (const attempts = this.attempts(options, deadlineMs); ; await attempts.pause()) {
-      const target = await this.prepare(method, options, deadlineMs, trace);
+      const target = await this.targets.choose(method, options, deadlineMs, trace);
       try {
         const onData = options.isIdleTimeout ? () => this.silence.noteAnswering(target.channel) : undefined;
         const send = (signal: AbortSignal | undefined): Promise<Response> =>
@@ -155,7 +155,7 @@ export class GrpcConnection implements Connection {
     checkOptions(options);
     const deadlineMs = deadlineAfter(options.timeoutMs ?? Infinity);
     for (const attempts = this.attempts(options, deadlineMs); ; await attempts.pause()) {
-      const target = await this.prepare(method, options, deadlineMs, trace);
+      const target = await this.targets.choose(method, options, deadlineMs, trace);
       const over = new AbortController();
       const signal = eitherSignal(over.signal, options.signal);
       const stream = openStream(method, request, { target, deadlineMs, signal }, this.openStreams);
@@ -181,7 +181,7 @@ export class GrpcConnection implements Connection {
     handlers: DuplexHandlers<Response>,
   ): Promise<DuplexStream<Request>> {
     const waiting = { ...method, waits: true };
-    const target = await traceCall(method, {}, (trace) => this.prepare(waiting, {}, Infinity, trace));
+    const target = await traceCall(method, {}, (trace) => this.targets.choose(waiting, {}, Infinity, trace));
     const onEnd = (error: QuorateClientError): void => {
       cancel();
       // A member that is cut off has many words for it, such as "not a primary lessor". An identity is refused everywhere.
@@ -231,7 +231,7 @@ export class GrpcConnection implements Connection {
 
   private attempts({ endpoint, signal }: EndpointCallOptions, deadlineMs: number): Attempts {
     const endpoints = endpoint === undefined ? this.channels.size : 1;
-    return new Attempts({ endpoints, deadlineMs, dialMs: this.dialMs, signal });
+    return new Attempts({ endpoints, deadlineMs, dialMs: this.targets.dialMs, signal });
   }
 
   private leave(channel: EndpointChannel): void {
@@ -249,75 +249,6 @@ export class GrpcConnection implements Connection {
     this.channels.use(serving);
     this.home.check();
     for (const [{ channel }, end] of [...this.duplexTargets]) if (channel === silent) end(silenceOf(silent));
-  }
-
-  private async prepare(
-    method: ClientMethod<never, unknown> | ClientMethod<unknown, unknown>,
-    options: EndpointCallOptions,
-    deadlineMs: number,
-    trace: CallMessage | undefined,
-  ): Promise<CallTarget> {
-    const { headers } = trace ?? options;
-    const given = headers && metadataOf(headers);
-    const token = this.tokens.forCall(method);
-    const tokenText = token === noToken ? undefined : await awaitWithin(token, deadlineMs, options.signal);
-    const endpoint =
-      options.endpoint ?? (method.isAboutMember === true ? this.channels.onlyConfigured : undefined);
-    const route = { endpoint, signal: options.signal };
-    const hasOthers = endpoint === undefined && this.channels.size > 1;
-    let channel = await this.channelFor(route, deadlineMs);
-    // A write cannot be repeated, so it is not sent to a member that may be silent.
-    const probed = hasOthers && !method.repeatable ? this.silence.probed(channel) : undefined;
-    if (probed !== undefined) {
-      await awaitWithin(probed, deadlineMs, options.signal);
-      channel = await this.channelFor(route, deadlineMs);
-    }
-    const isPartOfConfirmation = isLogin(method) || (method.isBackground === true && endpoint !== undefined);
-    while (!isPartOfConfirmation) {
-      const pending = this.poller?.confirmation(channel);
-      if (pending === undefined) break;
-      await awaitWithin(pending, deadlineMs, options.signal);
-      channel = await this.channelFor(route, deadlineMs);
-    }
-    // Otherwise the error of a write that was never sent would say that it may have had an effect.
-    if (performance.now() >= deadlineMs)
-      throw unsentError(GrpcCode.DeadlineExceeded, "context deadline exceeded");
-    if (trace !== undefined) trace.endpoint = channel.endpoint.name;
-    const metadata = {
-      ...given,
-      ...(tokenText === undefined ? {} : { token: tokenText }),
-      // Otherwise the call could wait for ever at a member that is cut off.
-      ...(method.waits === true ? { hasleader: "true" } : {}),
-    };
-    return {
-      channel,
-      metadata,
-      token,
-      hasToken: tokenText !== undefined,
-      hasOthers,
-      startedMs: performance.now(),
-    };
-  }
-
-  private async channelFor(options: EndpointCallOptions, deadlineMs: number): Promise<EndpointChannel> {
-    const only = options.endpoint === undefined ? undefined : this.channels.named(options.endpoint);
-    const dialDeadlineMs = performance.now() + this.dialMs;
-    const channel = await this.channels.connected(Math.min(deadlineMs, dialDeadlineMs), options.signal, only);
-    if (channel !== undefined) {
-      this.home.check();
-      this.poller?.start();
-      return channel;
-    }
-    if (options.signal?.aborted === true) throw canceledBy(options.signal);
-    const isLate = deadlineMs <= dialDeadlineMs;
-    const code = isLate ? GrpcCode.DeadlineExceeded : GrpcCode.Unavailable;
-    const text = isLate
-      ? "context deadline exceeded"
-      : `no endpoint took a connection within ${this.dialMs} ms`;
-    const failure = this.channels.tlsFailure(only);
-    if (failure === undefined)
-      throw unsentError(code, `${text}: ${this.channels.problems(only)}`, this.channels.lastError(only));
-    throw new TlsError(code, `${text}: ${failure.text}`, failure.problem, false, failure.error);
   }
 
   /** Errors: `error`, unless the call may be sent again. */

@@ -24,6 +24,10 @@ export class LearnedEndpoints {
     return [...this.clusters.values()].flatMap(({ learned }) => learned);
   }
 
+  believes(clusterId: bigint): boolean {
+    return this.clusters.has(clusterId);
+  }
+
   /** Returns false if the client does not believe the cluster. */
   update({ header, members }: MemberListResponse): boolean {
     // A proxy lists proxies, and has no ID.

@@ -1,7 +1,10 @@
 /** Reads the member list from time to time, so that the client knows a new host before the old one is gone. */
+import { zeroByte } from "../../base/bytes.js";
+import { newMessage } from "../../base/protobuf/new-message.js";
 import { pause, setTimeout, type Timer } from "../../base/timers.js";
-import { ClusterDefinition } from "../../gen/etcdserver.js";
+import { ClusterDefinition, WatchCreateRequest, WatchDefinition } from "../../gen/etcdserver.js";
 import { AuthError, type QuorateClientError } from "../errors.js";
+import { jitteredMs } from "../jitter.js";
 import { clientLimits } from "../limits.js";
 import type { ChannelSet } from "./channel.js";
 import type { Connection } from "./connection.js";
@@ -11,6 +14,12 @@ import { clientMethod } from "./method.js";
 
 /** Declared as a write so that it is not repeated elsewhere: the next poll comes soon enough. */
 const listMethod = { ...clientMethod(ClusterDefinition, "memberList", "write"), isBackground: true };
+const anonymousListMethod = { ...listMethod, isAnonymous: true };
+const anonymousWatchMethod = {
+  ...clientMethod(WatchDefinition, "watch", "write"),
+  isBackground: true,
+  isAnonymous: true,
+};
 
 export class MemberListPoller {
   private readonly endpoints: LearnedEndpoints;
@@ -23,7 +32,7 @@ export class MemberListPoller {
 
   constructor(
     private readonly channels: Pick<ChannelSet, "configured" | "learn" | "leave">,
-    private readonly connection: Pick<Connection, "unary">,
+    private readonly connection: Pick<Connection, "unary" | "serverStream" | "callMs">,
   ) {
     this.endpoints = new LearnedEndpoints(channels.configured);
   }
@@ -40,8 +49,8 @@ export class MemberListPoller {
   }
 
   /**
-   * Another cluster may have got the address of a former member. So each new connection to a learned endpoint must first show whose it is.
-   * Undefined if the channel may carry calls. Otherwise choose a channel again when the promise has resolved. Errors: `AuthError`.
+   * Another cluster may have got the address of a former member. So each new connection to a learned endpoint must first show whose it is,
+   * before it gets a password or a token. Undefined if the channel may carry calls. Otherwise choose a channel again when the promise has resolved.
    */
   confirmation(channel: EndpointChannel): Promise<void> | undefined {
     if (this.channels.configured.includes(channel.endpoint)) return undefined;
@@ -54,30 +63,44 @@ export class MemberListPoller {
 
   private async confirm(channel: EndpointChannel, transport: Transport): Promise<void> {
     try {
-      if (await this.read(channel.endpoint.name)) this.confirmations.set(transport, "confirmed");
+      if (await this.isBelievedAt(channel.endpoint.name)) this.confirmations.set(transport, "confirmed");
       else this.channels.learn(this.endpoints.forget(channel.endpoint));
-    } catch (error) {
+    } catch {
       this.channels.leave(channel);
       // All members may refuse at once.
       await pause(clientLimits.clientRetryPauseMs);
       this.confirmations.delete(transport);
-      if (error instanceof AuthError) throw error;
     }
   }
 
+  private async isBelievedAt(endpoint: string): Promise<boolean> {
+    try {
+      return await this.read(anonymousListMethod, endpoint);
+    } catch (error) {
+      if (!(error instanceof AuthError)) throw error;
+    }
+    // Only users get the list. But a member refuses a watch in a response, whose header names its cluster.
+    const value = newMessage(WatchCreateRequest, { key: zeroByte });
+    const options = { endpoint, signal: this.stopping.signal, timeoutMs: this.connection.callMs };
+    const request = { requestUnion: { $case: "createRequest", value } } as const;
+    for await (const { header } of this.connection.serverStream(anonymousWatchMethod, request, options))
+      return header !== undefined && this.endpoints.believes(header.clusterId);
+    return false;
+  }
+
   private async poll(): Promise<void> {
-    // Random by ±25 %, so that clients which connected together do not ask together.
-    this.waitMs = clientLimits.clientMemberListMs * (0.75 + Math.random() / 2);
-    const failure = await this.read(undefined).catch((error: QuorateClientError) => error);
+    // The jitter keeps clients which connected together from asking together.
+    this.waitMs = jitteredMs(clientLimits.clientMemberListMs);
+    const failure = await this.read(listMethod, undefined).catch((error: QuorateClientError) => error);
     this.timer = undefined;
     // Repeated logins of an idle client with a wrong password would look like an attack.
     if (!(failure instanceof AuthError)) this.start();
   }
 
   /** Returns false if the list is that of a cluster which the client does not believe. */
-  private async read(endpoint: string | undefined): Promise<boolean> {
+  private async read(method: typeof listMethod, endpoint: string | undefined): Promise<boolean> {
     const options = { endpoint, signal: this.stopping.signal };
-    const list = await this.connection.unary(listMethod, { linearizable: false }, options);
+    const list = await this.connection.unary(method, { linearizable: false }, options);
     const isBelieved = this.endpoints.update(list);
     this.channels.learn(this.endpoints.all);
     return isBelieved;

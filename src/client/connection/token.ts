@@ -18,10 +18,6 @@ import { clientMethod } from "./method.js";
 
 const authenticateMethod = clientMethod(AuthDefinition, "authenticate", "read");
 
-export function isLogin({ path }: { readonly path: string }): boolean {
-  return path === authenticateMethod.path;
-}
-
 type UsedToken = Pick<CallTarget, "token" | "hasToken">;
 
 /** Errors: `AuthError` if the token cannot be sent in a header. The message does not contain the token. */
@@ -54,9 +50,11 @@ export class TokenSource {
     return this.pending;
   }
 
-  /** Works like `get`, but a login has no token, and a probe fetches none. */
-  forCall(method: Pick<ClientMethod<never, unknown>, "path" | "isProbe">): CallTarget["token"] {
-    if (isLogin(method)) return noToken;
+  /** Works like `get`, but a login and an anonymous call have no token, and a probe fetches none. */
+  forCall(
+    method: Pick<ClientMethod<never, unknown>, "path" | "isProbe" | "isAnonymous">,
+  ): CallTarget["token"] {
+    if (method.path === authenticateMethod.path || method.isAnonymous === true) return noToken;
     if (method.isProbe !== true) return this.get();
     return this.pending !== undefined && this.pending === this.fetched ? this.pending : noToken;
   }

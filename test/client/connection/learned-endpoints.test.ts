@@ -1,4 +1,6 @@
 /** If these fail, a client is stranded when its cluster moves, or goes around a proxy to wherever the members point it. */
+import { createConnection, createServer } from "node:net";
+import { pipeline } from "node:stream";
 import { describe, expect, test } from "vitest";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { parseEndpoint } from "../../../src/client/connection/endpoint.js";
@@ -120,6 +122,35 @@ test("another cluster at a learned address gets no write", async () => {
   };
   await expect.poll(isForgotten).toBe(true);
   expect((await stranger.client().kv.get("a")).count).toBe(0n);
+});
+
+test("another cluster at a learned address gets neither a password nor a token", async () => {
+  await using cluster = await startCluster({ bcryptCost: 4 });
+  await enableRoot(cluster.client().auth, "secret");
+  const [first, moved, third] = cluster.members as [TestMember, TestMember, TestMember];
+  await using client = connect({ endpoints: [first.endpoint], auth: { user: "root", password: "secret" } });
+  await client.kv.get("a", { timeoutMs: patienceMs });
+  await expect.poll(() => client.knownEndpoints.length).toBe(3);
+  for (const member of [first, moved, third]) await member.kill();
+  await using stranger = await startServer({ bcryptCost: 4 });
+  await enableRoot(stranger.client().auth, "other");
+  const { port } = new URL(stranger.endpoint);
+  let received = "";
+  await using _atAddress = createServer((near) => {
+    const far = createConnection(Number(port), "127.0.0.1");
+    near.on("data", (bytes) => {
+      received += bytes.toString("latin1");
+    });
+    pipeline(near, far, near, () => {});
+  }).listen(Number(new URL(moved.endpoint).port), "127.0.0.1");
+  const isForgotten = async (): Promise<boolean> => {
+    await expect(client.kv.put("a", "1", { timeoutMs: 1_000 })).rejects.toThrow();
+    return !client.knownEndpoints.includes(moved.endpoint) || received.includes("secret");
+  };
+  await expect.poll(isForgotten).toBe(true);
+  await client.close();
+  expect(received).toContain("/etcdserverpb.Cluster/MemberList");
+  expect(received).not.toMatch(/secret|token/);
 });
 
 test("reading the member list uses up nobody's rate limit", async () => {

@@ -1,0 +1,18 @@
+/** Random times, which keep clients that have started or failed together from acting together. */
+import { type Backoff, backoffMs } from "../base/backoff.js";
+
+/** A time between none and `ms`. It spreads clients the most. */
+export function upToMs(ms: number): number {
+  return ms * Math.random();
+}
+
+/** `ms`, give or take a quarter. */
+export function jitteredMs(ms: number): number {
+  return ms * 0.75 + upToMs(ms / 2);
+}
+
+/** Between half of the pause before a retry and all of it, so that no retry comes at once. */
+export function jitteredBackoffMs(backoff: Backoff, retry: number): number {
+  const halfMs = backoffMs(backoff, retry) / 2;
+  return halfMs + upToMs(halfMs);
+}
