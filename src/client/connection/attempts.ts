@@ -3,9 +3,9 @@
  * has handed over to it, refuses a call before it has any effect.
  */
 
-import { backoffMs } from "../../base/backoff.js";
 import { roleTexts } from "../../base/etcd/refusal-texts.js";
 import { pause } from "../../base/timers.js";
+import { jitteredBackoffMs } from "../jitter.js";
 import { clientLimits } from "../limits.js";
 import type { EndpointChannel } from "./endpoint-channel.js";
 
@@ -60,7 +60,7 @@ export class Attempts {
       firstMs: clientLimits.clientRetryPauseMs,
       msMax: clientLimits.clientOverloadPauseMsMax,
     };
-    this.overloadPauseMs = backoffMs(backoff, this.count) * (0.5 + Math.random() / 2);
+    this.overloadPauseMs = jitteredBackoffMs(backoff, this.count);
     return this.hasTimeLeft;
   }
 

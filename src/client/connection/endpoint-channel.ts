@@ -4,6 +4,7 @@ import { pause } from "../../base/timers.js";
 import type { GrpcChannel, GrpcChannelOptions, GrpcChannelSettings } from "../../http2/client/client.js";
 import { HandshakeError } from "../../http2/client/client-connect.js";
 import { RpcStatus } from "../../http2/rpc.js";
+import { jitteredMs } from "../jitter.js";
 import { clientLimits } from "../limits.js";
 import { type ConnectFailure, connectFailure } from "./connect-failure.js";
 import type { ParsedEndpoint } from "./endpoint.js";
@@ -106,10 +107,9 @@ export class EndpointChannel {
   }
 }
 
-/** The time from the start of one connection attempt to the start of the next. A jitter of ±20 % keeps clients from reconnecting all at once. */
+/** The time from the start of one connection attempt to the start of the next. The jitter keeps clients from reconnecting all at once. */
 function pauseMs(failures: number): number {
   if (failures === 0) return 0;
   const { clientReconnectPauseMs: firstMs, clientReconnectPauseMsMax: msMax } = clientLimits;
-  const meanMs = backoffMs({ firstMs, msMax, factor: 1.6 }, failures - 1);
-  return meanMs * (0.8 + 0.4 * Math.random());
+  return jitteredMs(backoffMs({ firstMs, msMax, factor: 1.6 }, failures - 1));
 }

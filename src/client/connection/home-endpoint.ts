@@ -4,6 +4,7 @@ import { newMessage } from "../../base/protobuf/new-message.js";
 import { setTimeout, type Timer } from "../../base/timers.js";
 import { KVDefinition, RangeRequest } from "../../gen/etcdserver.js";
 import { AuthError, GrpcCode, isClientError } from "../errors.js";
+import { jitteredMs } from "../jitter.js";
 import { clientLimits } from "../limits.js";
 import type { ChannelSet } from "./channel.js";
 import type { Connection } from "./connection.js";
@@ -30,8 +31,8 @@ export class HomeKeeper {
   /** Call this when the current endpoint may have changed. */
   check(): void {
     if (this.stopped || this.timer !== undefined || this.channels.homeToReturnTo === undefined) return;
-    // Random by ±25 %, so that the clients of a member do not all return at once.
-    const waitMs = clientLimits.clientHomeCheckMs * (0.75 + Math.random() / 2);
+    // The jitter keeps the clients of a member from returning all at once.
+    const waitMs = jitteredMs(clientLimits.clientHomeCheckMs);
     this.timer = setTimeout(() => void this.tryReturn(), waitMs);
     this.timer.unref();
   }

@@ -9,7 +9,6 @@
  */
 
 import { onAbort } from "../../base/async/on-abort.js";
-import { backoffMs } from "../../base/backoff.js";
 import { pause } from "../../base/timers.js";
 import type { KeyRange } from "../bytes.js";
 import {
@@ -19,6 +18,7 @@ import {
   unsentError,
   WatchCanceledError,
 } from "../errors.js";
+import { jitteredBackoffMs, jitteredMs } from "../jitter.js";
 import { clientLimits } from "../limits.js";
 import type { CallOptions } from "../options.js";
 import { pagesOf } from "../services/pages.js";
@@ -227,7 +227,7 @@ export class FollowedKeys {
         if (this.watcher === undefined) this.trust(watch, over);
         if (!guard.isPartlyOld) return;
         // The store may have been replaced in the middle. That is too rare to pay for while connections break.
-        await pause(clientLimits.clientCompareAgainMs * (0.5 + Math.random()), over);
+        await pause(jitteredMs(clientLimits.clientCompareAgainMs), over);
       } catch (error) {
         if (!over.aborted) await this.backOff(error as QuorateClientError, over);
       }
@@ -237,8 +237,7 @@ export class FollowedKeys {
   /** `problem`: undefined if there still is a server. The pause is random, so that the clients of a member do not all come at once. */
   private backOff(problem: QuorateClientError | undefined, over: AbortSignal): Promise<void> {
     if (problem !== undefined) this.report(problem);
-    const pauseMs = backoffMs(backoff, this.failures++);
-    return pause(pauseMs * (0.5 + Math.random() / 2), over);
+    return pause(jitteredBackoffMs(backoff, this.failures++), over);
   }
 
   /** Errors: `QuorateClientError` Unavailable if the answer comes from a member that may lag behind. */

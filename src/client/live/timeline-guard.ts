@@ -15,6 +15,7 @@ import { concatBytes, zeroByte } from "../../base/bytes.js";
 import { pause } from "../../base/timers.js";
 import type { KeyRange } from "../bytes.js";
 import { GrpcCode, isClientError } from "../errors.js";
+import { upToMs } from "../jitter.js";
 import { clientLimits } from "../limits.js";
 import { pagesOf } from "../services/pages.js";
 import type { KeyStore, StoredChange } from "./key-store.js";
@@ -98,7 +99,7 @@ export class TimelineGuard {
     const ended = new AbortController();
     this.endDelay = () => ended.abort();
     const stopListening = onAbort(over, this.endDelay);
-    await pause(Math.random() * longestMs, ended.signal);
+    await pause(upToMs(longestMs), ended.signal);
     stopListening();
   }
 

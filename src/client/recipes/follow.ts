@@ -14,6 +14,7 @@ import {
   type WatchEvent,
   type Watcher,
 } from "../index.js";
+import { upToMs } from "../jitter.js";
 import { KeyStore } from "../live/key-store.js";
 import { timelineSource } from "../live/known-timeline.js";
 import type { SourceTimeline } from "../live/live-source.js";
@@ -59,7 +60,7 @@ export async function* follow(
     problem = next;
   };
   if (from !== undefined) keys.take(from);
-  for (let mustRead = from === undefined; ; await pause(Math.random() * retryPauseMsMax, signal)) {
+  for (let mustRead = from === undefined; ; await pause(upToMs(retryPauseMsMax), signal)) {
     if (signal?.aborted === true) throw canceledBy(signal);
     let watch: Watcher | undefined;
     try {

@@ -1,8 +1,8 @@
 /** Repeats work after errors that pass by themselves, such as those of an outage. */
-import { backoffMs } from "../../base/backoff.js";
 import { pause } from "../../base/timers.js";
 import { isTransient } from "../connection/reconnecting-stream.js";
 import { GrpcCode, QuorateClientError, TlsError, WatchCanceledError } from "../errors.js";
+import { jitteredBackoffMs } from "../jitter.js";
 import { RecipeError } from "./recipe-error.js";
 
 /** The members take about a second to elect a leader. An attempt that lasts longer than the longest pause starts the backoff again. */
@@ -39,7 +39,7 @@ export async function untilDone<Result>(
     }
     if (performance.now() - startedMs > backoff.msMax) retry = 0;
     // The pause is random, so that the programs of a cluster do not all return at once.
-    await pause(backoffMs(backoff, retry) * (0.5 + Math.random() / 2), over);
+    await pause(jitteredBackoffMs(backoff, retry), over);
   }
   return undefined;
 }

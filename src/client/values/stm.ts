@@ -3,6 +3,7 @@ import { backoffMs } from "../../base/backoff.js";
 import { pause } from "../../base/timers.js";
 import { awaitWithin, deadlineAfter } from "../connection/call.js";
 import { canceledBy, GrpcCode, unsentError } from "../errors.js";
+import { upToMs } from "../jitter.js";
 import { clientLimits } from "../limits.js";
 import type { CallOptions } from "../options.js";
 import { checkOptions } from "../unknown-options.js";
@@ -54,5 +55,5 @@ export async function runStm<Result>(
  */
 function conflictPauseMs(attemptMs: number, conflicts: number): number {
   const backoff = { firstMs: attemptMs, factor: 1.3, msMax: clientLimits.clientConflictPauseMsMax };
-  return backoffMs(backoff, conflicts) * Math.random();
+  return upToMs(backoffMs(backoff, conflicts));
 }

@@ -18,6 +18,7 @@ import {
   WatchCanceledError,
   watchCanceled,
 } from "../errors.js";
+import { upToMs } from "../jitter.js";
 import { clientLimits } from "../limits.js";
 import { timelineSource } from "../live/known-timeline.js";
 import type { ConnectionListener } from "../options.js";
@@ -247,7 +248,7 @@ export class Watches {
       } catch (error) {
         if (connected.aborted) return;
         this.eachConnected((watcher) => watcher.interrupted(error as QuorateClientError));
-        await pause(Math.random() * clientLimits.clientReopenPauseMsMax, connected);
+        await pause(upToMs(clientLimits.clientReopenPauseMsMax), connected);
         if (connected.aborted) return;
       }
     }
