@@ -1,6 +1,6 @@
 /** Exit codes, the errors that end a command, and the texts of failed calls as etcdctl prints them. */
 import { ChangeError } from "../client/changes/change-error.js";
-import { GrpcCode, grpcCodeName, isClientError, QuorateClientError, TlsError } from "../client/errors.js";
+import { GrpcCode, grpcCodeName, QuorateClientError, TlsError } from "../client/errors.js";
 
 /** Exit codes of etcd's tools. */
 export const ExitCode = {
@@ -108,10 +108,4 @@ export function clientErrorText(error: QuorateClientError): string {
 export function failureText(error: unknown): string {
   if (error instanceof QuorateClientError) return clientErrorText(error);
   return error instanceof Error ? error.message : String(error);
-}
-
-/** True if the caller has no login, or lacks the right. etcd answers a call without a user's name with InvalidArgument. */
-export function isDenial(error: unknown): boolean {
-  const codes = [GrpcCode.PermissionDenied, GrpcCode.Unauthenticated, GrpcCode.InvalidArgument];
-  return codes.some((code) => isClientError(error, code));
 }

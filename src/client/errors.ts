@@ -271,6 +271,39 @@ export function isTemporary(error: unknown): boolean {
   return isClientError(error, GrpcCode.Unavailable) || isClientError(error, GrpcCode.DeadlineExceeded);
 }
 
+/** True if a call that is safe to repeat should be sent again: the error is temporary, the member is overloaded, or the answer was lost. */
+export function isRetryable(error: unknown): boolean {
+  if (!(error instanceof QuorateClientError)) return false;
+  return (
+    isTemporary(error) || error.refusal === "overload" || (error.mayHaveBeenApplied && !isTooLarge(error))
+  );
+}
+
+/**
+ * True if a stream should be opened again, perhaps at another endpoint. Besides temporary errors and overload, the stream was reset, or
+ * this member is not the one to ask: it has no vote, or another cluster accepts the writes.
+ */
+export function isTransient(error: unknown): error is QuorateClientError {
+  if (!(error instanceof QuorateClientError) || error instanceof ClosedError) return false;
+  const isReset = error.code === GrpcCode.Internal || error.code === GrpcCode.Canceled;
+  return isTemporary(error) || isOverload(error) || isReset || isWrongMember(error);
+}
+
+export function isWrongMember(error: QuorateClientError): boolean {
+  return (
+    refusingRole(error.message) !== undefined ||
+    isClientError(error, GrpcCode.FailedPrecondition, learnerText)
+  );
+}
+
+/** True if the caller lacks the right. The code alone does not tell: etcd has another one for a watch and for the status. */
+export function isDenied(error: unknown): boolean {
+  return (
+    error instanceof QuorateClientError &&
+    (error.code === GrpcCode.PermissionDenied || error.message.endsWith("permission denied"))
+  );
+}
+
 /** Far above a member's limit, gRPC refuses the message before the member sees it. It refuses an answer with the same text. */
 export function isTooLarge(error: unknown): boolean {
   if (isClientError(error, GrpcCode.InvalidArgument, "etcdserver: request is too large")) return true;

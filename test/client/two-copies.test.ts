@@ -6,7 +6,7 @@ async function loadCopy() {
   return {
     ...(await import("../../src/client/index.js")),
     ...(await import("../../src/client/recipes/index.js")),
-    ...(await import("../../src/client/connection/reconnecting-stream.js")),
+    ...(await import("../../src/client/errors.js")),
     ...(await import("../../src/client/etcd3/errors.js")),
   };
 }

@@ -1,8 +1,7 @@
 /** Who made a revision. A member logs only the calls that it served, so this asks the audit logs of all members. */
 import type { KeySpan } from "../../base/collections/key-interval.js";
-import { GrpcCode, isClientError } from "../../client/errors.js";
+import { AuthError, GrpcCode, isClientError, isDenied } from "../../client/errors.js";
 import type { AuditLine } from "../../extensions/audit/line.js";
-import { isDenial } from "../failure.js";
 import { askMember, historyAnswerMs, type ListedMember, membersOf } from "../members.js";
 import type { Session } from "../session.js";
 
@@ -39,7 +38,8 @@ export class Authors {
       const isBehindProxy = members.some(({ identity }) => identity === undefined);
       return new Authors(session, span, logs, isBehindProxy ? ["the members that the proxy hides"] : []);
     } catch (error) {
-      const hasNone = isDenial(error) || isClientError(error, GrpcCode.Unimplemented);
+      const hasNone =
+        error instanceof AuthError || isDenied(error) || isClientError(error, GrpcCode.Unimplemented);
       return new Authors(session, span, [], hasNone ? [] : ["the members"]);
     }
   }

@@ -2,8 +2,8 @@
 import { X509Certificate } from "node:crypto";
 import { emptyBytes } from "../../base/bytes.js";
 import { type KeySpan, prefixSpan } from "../../base/collections/key-interval.js";
-import { isDenied } from "../../client/changes/calls.js";
 import { joinedSpans } from "../../client/changes/history.js";
+import { isDenied } from "../../client/errors.js";
 import { PermissionType } from "../../client/index.js";
 import { cliError } from "../failure.js";
 import type { Session } from "../session.js";

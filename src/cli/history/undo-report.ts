@@ -3,12 +3,12 @@
 import { prefixSpan } from "../../base/collections/key-interval.js";
 import { printableName } from "../../base/go/format.js";
 import { shell } from "../../base/text/printed-text.js";
-import { isDenied } from "../../client/changes/calls.js";
 import { ClusterChanges } from "../../client/changes/cluster-changes.js";
 import { isStoreFull } from "../../client/changes/quota-guard.js";
 import { RevisionList } from "../../client/changes/revision-list.js";
 import type { UndoPlan, UndoVerdict } from "../../client/changes/undo-plan.js";
 import type { Writer } from "../../client/changes/writer.js";
+import { isDenied } from "../../client/errors.js";
 import type { CommandContext } from "../command.js";
 import { Report } from "../exchange/report.js";
 import { cliError } from "../failure.js";

@@ -1,14 +1,7 @@
 /** Helpers for the calls of export, import and undo, which outlast an election and keep their messages small. */
 import { backoffMs } from "../../base/backoff.js";
 import { pause } from "../../base/timers.js";
-import {
-  GrpcCode,
-  isClientError,
-  isOverload,
-  isTemporary,
-  isTooLarge,
-  QuorateClientError,
-} from "../errors.js";
+import { GrpcCode, isClientError, isRetryable } from "../errors.js";
 
 /**
  * The members decide how large a request may be. Nobody knows the size of values before they arrive, so an answer is refused at its first
@@ -29,9 +22,7 @@ export async function callWithRetries<Answer>(
     try {
       return await call(retry);
     } catch (error) {
-      const isLost = error instanceof QuorateClientError && error.mayHaveBeenApplied && !isTooLarge(error);
-      const mayPass = isTemporary(error) || isOverload(error) || isLost;
-      if (!mayPass || retry === retriesMax || signal?.aborted) throw error;
+      if (!isRetryable(error) || retry === retriesMax || signal?.aborted) throw error;
     }
     await pause(backoffMs(backoff, retry), signal);
   }
@@ -39,9 +30,4 @@ export async function callWithRetries<Answer>(
 
 export function isCompacted(error: unknown): boolean {
   return isClientError(error, GrpcCode.OutOfRange) && error.message.endsWith("has been compacted");
-}
-
-/** The code says nothing: etcd has another one for a watch and for the status. */
-export function isDenied(error: unknown): boolean {
-  return error instanceof QuorateClientError && error.message.endsWith("permission denied");
 }

@@ -2,9 +2,9 @@
 import { bytesToLatin1, emptyBytes } from "../../base/bytes.js";
 import { hasKey, intervalOf, type KeySpan, prefixSpan } from "../../base/collections/key-interval.js";
 import { type Event, Event_EventType } from "../../gen/kv.js";
-import { GrpcCode, isTemporary, unsentError, WatchCanceledError } from "../errors.js";
+import { GrpcCode, isDenied, isTemporary, unsentError, WatchCanceledError } from "../errors.js";
 import { keepsOrder } from "../live/progress.js";
-import { callWithRetries, isCompacted, isDenied } from "./calls.js";
+import { callWithRetries, isCompacted } from "./calls.js";
 import { ChangeError } from "./change-error.js";
 import type { ChangeSource, KeyChange, RevisionPart } from "./change-source.js";
 import type { StoreClient } from "./store-client.js";

@@ -6,11 +6,11 @@
 import { latin1ToBytes } from "../../base/bytes.js";
 import type { ChangeKind } from "../../base/exchange/verdict.js";
 import { bytesAsText, escapeControls } from "../../base/text/printed-text.js";
-import { GrpcCode, isClientError } from "../errors.js";
+import { GrpcCode, isClientError, isDenied } from "../errors.js";
 import type { CallOptions } from "../options.js";
 import { compare, del, put } from "../services/operation.js";
 import type { TxnBuilder, TxnResult } from "../services/txn.js";
-import { callWithRetries, isDenied } from "./calls.js";
+import { callWithRetries } from "./calls.js";
 import { ChangeError } from "./change-error.js";
 import type { Change } from "./import-plan.js";
 import { QuotaGuard } from "./quota-guard.js";

@@ -2,13 +2,9 @@ import { setTimeout, type Timer } from "../../base/timers.js";
 import {
   AuthError,
   type AuthProblem,
-  ClosedError,
-  GrpcCode,
-  isClientError,
-  isOverload,
-  learnerText,
-  QuorateClientError,
-  refusingRole,
+  isTransient,
+  isWrongMember,
+  type QuorateClientError,
   TlsError,
 } from "../errors.js";
 import { clientLimits } from "../limits.js";
@@ -23,31 +19,6 @@ interface ReconnectingStreamUser<Request, Response> {
   onBroken(error: QuorateClientError): void;
   /** The stream failed with an error that reopening does not solve. `start` tries again. */
   onFailed(error: QuorateClientError): void;
-}
-
-/**
- * Codes after which another endpoint or a later attempt may succeed. A stream that ends without an error counts as
- * `Unavailable`. A stream has no deadline, but the login before it has one: without a leader, it gets no answer.
- */
-const transientCodes: readonly number[] = [
-  GrpcCode.Unavailable,
-  GrpcCode.Internal,
-  GrpcCode.Canceled,
-  GrpcCode.DeadlineExceeded,
-];
-
-/** True if this member is not the one to ask: it has no vote, or another cluster accepts the writes. */
-function isWrongMember(error: QuorateClientError): boolean {
-  return (
-    refusingRole(error.message) !== undefined ||
-    isClientError(error, GrpcCode.FailedPrecondition, learnerText)
-  );
-}
-
-/** True if another endpoint or a later attempt may succeed. */
-export function isTransient(error: unknown): error is QuorateClientError {
-  if (!(error instanceof QuorateClientError) || error instanceof ClosedError) return false;
-  return transientCodes.includes(error.code) || isOverload(error) || isWrongMember(error);
 }
 
 export class ReconnectingStream<Request, Response> {

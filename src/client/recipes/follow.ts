@@ -1,8 +1,7 @@
 /** Follows a key or a prefix across lost connections, compactions and other timelines. All recipes watch in this way. */
 import { pause } from "../../base/timers.js";
 import { toKeyRange } from "../bytes.js";
-import { isTransient } from "../connection/reconnecting-stream.js";
-import { canceledBy } from "../errors.js";
+import { canceledBy, isTransient } from "../errors.js";
 import {
   type BytesLike,
   type ConnectionListener,

@@ -2,7 +2,7 @@
 
 import { eitherSignal, onAbort } from "../../base/async/on-abort.js";
 import { setTimeout, type Timer } from "../../base/timers.js";
-import { isTransient } from "../connection/reconnecting-stream.js";
+import { isTransient } from "../errors.js";
 import { type CallOptions, type Compare, compare, type ResponseHeader } from "../index.js";
 import { clientLimits } from "../limits.js";
 import { awaitRelease, lossController } from "../loss.js";

@@ -1,7 +1,6 @@
 /** Repeats work after errors that pass by themselves, such as those of an outage. */
 import { pause } from "../../base/timers.js";
-import { isTransient } from "../connection/reconnecting-stream.js";
-import { GrpcCode, QuorateClientError, TlsError, WatchCanceledError } from "../errors.js";
+import { GrpcCode, isTransient, QuorateClientError, TlsError, WatchCanceledError } from "../errors.js";
 import { jitteredBackoffMs } from "../jitter.js";
 import { RecipeError } from "./recipe-error.js";
 
@@ -9,7 +8,7 @@ import { RecipeError } from "./recipe-error.js";
 const backoff = { firstMs: 100, msMax: 2_000 };
 
 /** True if the same work can succeed later, without a change of the program, its settings or its rights. */
-export function isPassing(error: unknown): error is Error {
+function mayStartOver(error: unknown): error is Error {
   if (error instanceof RecipeError) return error.reason === "session-lost";
   if (error instanceof TlsError) return !error.isFinal;
   if (error instanceof WatchCanceledError && error.compactRevision !== undefined) return true;
@@ -33,7 +32,7 @@ export async function untilDone<Result>(
     try {
       return await work();
     } catch (error) {
-      if (!isPassing(error)) throw error;
+      if (!mayStartOver(error)) throw error;
       if (over.aborted) break;
       onRetry(error);
     }

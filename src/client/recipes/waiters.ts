@@ -135,8 +135,8 @@ export class Waiters {
         const isUnknown = error instanceof QuorateClientError && error.mayHaveBeenApplied;
         if (isUnknown) this.strays.expectLate(waiter.name);
         if (isUnknown) ownAbove = newestRevision;
-        const isPassing = isClientError(error, GrpcCode.Unavailable) && (isUnknown || isShortage(error));
-        if (!isPassing && !isOverload(error) && !isClientError(error, GrpcCode.DeadlineExceeded)) {
+        const isLostOrShort = isClientError(error, GrpcCode.Unavailable) && (isUnknown || isShortage(error));
+        if (!isLostOrShort && !isOverload(error) && !isClientError(error, GrpcCode.DeadlineExceeded)) {
           // An earlier campaign keeps its key.
           if (waiter.revision === undefined) await this.giveUp(waiter);
           throw isClientError(error, GrpcCode.NotFound) ? sessionLost(error) : error;

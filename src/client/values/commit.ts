@@ -15,7 +15,7 @@ import { backoffMs } from "../../base/backoff.js";
 import { equalBytes, utf8Text } from "../../base/bytes.js";
 import { pause } from "../../base/timers.js";
 import { awaitWithin } from "../connection/call.js";
-import { isTemporary, QuorateClientError } from "../errors.js";
+import { isRetryable, QuorateClientError } from "../errors.js";
 import { clientLimits } from "../limits.js";
 import type { CallOptions } from "../options.js";
 import type { Kv } from "../services/kv.js";
@@ -100,7 +100,7 @@ export class Commit {
         return await this.send(otherwise);
       } catch (error) {
         const pauseMs = backoffMs(resendBackoff, retry);
-        if (!isPassing(error) || performance.now() + pauseMs >= this.deadlineMs) throw error;
+        if (!isRetryable(error) || performance.now() + pauseMs >= this.deadlineMs) throw error;
         await pause(pauseMs, this.call.signal);
       }
     }
@@ -139,9 +139,4 @@ function isOtherWrite({ type, kv, prevKv }: WatchEvent, { read, write }: UsedKey
     write!.type === "put" &&
     !(equalBytes(kv.value, write!.value) && kv.lease === (write!.lease ?? read!.lease))
   );
-}
-
-function isPassing(error: unknown): boolean {
-  if (!(error instanceof QuorateClientError)) return false;
-  return error.mayHaveBeenApplied || isTemporary(error) || error.refusal === "overload";
 }

@@ -13,8 +13,14 @@ import { roleTexts } from "../../base/etcd/refusal-texts.js";
 import { newMessage } from "../../base/protobuf/new-message.js";
 import { ResponseHeader, type WatchResponse } from "../../gen/etcdserver.js";
 import { Event_EventType } from "../../gen/kv.js";
-import { isTransient } from "../connection/reconnecting-stream.js";
-import { compactedText, GrpcCode, isClientError, QuorateClientError, refusingRole } from "../errors.js";
+import {
+  compactedText,
+  GrpcCode,
+  isClientError,
+  isTransient,
+  QuorateClientError,
+  refusingRole,
+} from "../errors.js";
 import { KeyStore } from "../live/key-store.js";
 import { KnownTimeline } from "../live/known-timeline.js";
 import type { LiveSource } from "../live/live-source.js";

@@ -7,20 +7,12 @@ import { hexId } from "../../../base/go/format.js";
 import { escapeControls } from "../../../base/text/printed-text.js";
 import { durationText, timestampText } from "../../../base/text/quantities.js";
 import { rangeText } from "../../../base/text/range-text.js";
-import { GrpcCode, isClientError } from "../../../client/errors.js";
+import { AuthError, GrpcCode, isClientError, isDenied } from "../../../client/errors.js";
 import type { ConnectedClient } from "../../../client/index.js";
 import { lagText } from "../../../diagnosis/watcher-problems.js";
 import { hostOf } from "../../../loop/client.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../../command.js";
-import {
-  badArguments,
-  CliExit,
-  cliError,
-  ExitCode,
-  failureText,
-  isDenial,
-  onlyArgument,
-} from "../../failure.js";
+import { badArguments, CliExit, cliError, ExitCode, failureText, onlyArgument } from "../../failure.js";
 import { askMembers, type ListedMember, membersOf } from "../../members.js";
 import type { Session } from "../../session.js";
 
@@ -94,7 +86,7 @@ $ quorate clients --sort calls --limit 10`,
     const { answers, failures } = await askMembers(session, members, (client, options) =>
       client.clients.list(options),
     );
-    const denial = failures.find(({ error }) => isDenial(error));
+    const denial = failures.find(({ error }) => error instanceof AuthError || isDenied(error));
     if (denial !== undefined && answers.length === 0) throw denial.error;
     const clients = answers
       .flatMap(({ member, answer }) => answer.clients.map((client) => rowOf(client, member)))
