@@ -79,10 +79,10 @@ describe.each(servers)("at a member of %s", (_name, start) => {
   });
 
   test("it goes on when it is run again after a lost connection", async () => {
-    const names = await fill(1_000, "x".repeat(1_000));
+    const names = await fill(1_000, "x".repeat(10_000));
     const proxy = await startProxy(server.endpoint);
     // All keys have been checked then, and some hundred have been read again.
-    proxy.pauseAfter(1_500_000);
+    proxy.pauseAfter(15_000_000);
     const broken = await rename(proxy.endpoint, "--command-timeout=1s");
     proxy.stop();
     expect(broken).toMatchObject({

@@ -30,7 +30,7 @@ export async function clusterKeys(
   const revision = wanted || first.header!.revision;
   let remaining = first.count;
   let isGone = false;
-  const read = async (key: Uint8Array, options: PageOptions): Promise<RangeResponse> => {
+  const get = async (key: Uint8Array, options: PageOptions): Promise<RangeResponse> => {
     try {
       if (!isGone) return await client.kv.get(key, { ...options, revision });
     } catch (error) {
@@ -42,17 +42,14 @@ export async function clusterKeys(
     const text = `revision ${revision} was compacted during the export, and the keys have changed since. Export again, or from a snapshot`;
     throw new ChangeError("compacted", text);
   };
-  const get = async (key: Uint8Array, options: PageOptions): Promise<RangeResponse> => {
-    const page = await read(key, options);
-    remaining -= BigInt(page.kvs.length);
-    return page;
-  };
   return {
     revision: Number(revision),
     count: Number(first.count),
     async *pages() {
-      for await (const { kvs } of new PacedReads(client.watches.callMs).pages(prefixSpan(prefix), get))
+      for await (const { kvs } of new PacedReads(client.watches.callMs).pages(prefixSpan(prefix), get)) {
+        remaining -= BigInt(kvs.length);
         yield kvs;
+      }
     },
   };
 }

@@ -1,5 +1,4 @@
 /** Reads many keys in answers that fit a window. Nobody knows the size of values before they arrive, so the last answer is the estimate. */
-import { pause } from "../../base/timers.js";
 import type { RangeResponse } from "../../gen/etcdserver.js";
 import type { KeyRange } from "../bytes.js";
 import { isTooLarge } from "../errors.js";
@@ -18,8 +17,6 @@ type Pair = { readonly key: Uint8Array; readonly value: Uint8Array };
 
 export interface SizedRead<Answer> {
   readonly keysMax: number;
-  /** Ends the retries. */
-  readonly signal?: AbortSignal;
   /** Reads up to `keys` keys. It must be safe to repeat. */
   send(keys: number, options: TransferOptions): Promise<Answer>;
   /** One entry for each key that was read; undefined for a missing one. */
@@ -30,7 +27,6 @@ export interface SizedRead<Answer> {
 export interface PageOptions extends TransferOptions {
   readonly rangeEnd: Uint8Array;
   readonly limit: number;
-  readonly signal: AbortSignal;
 }
 
 export class PacedReads {
@@ -46,37 +42,21 @@ export class PacedReads {
 
   /** Reads as many keys as fit, and fewer after an answer that was too large or too late. Errors: those of `send` that do not pass. */
   read<Answer>(read: SizedRead<Answer>): Promise<Answer> {
-    return callWithRetries(() => this.attempt(read), read.signal);
+    return callWithRetries(() => this.attempt(read));
   }
 
-  /** Reads a range in pages, each while the caller works on the one before. `get` chooses the revision. Errors: those of `get`. */
-  async *pages<Page extends RangeResponse>(
+  /** Reads a range in pages. `get` chooses the revision. Errors: those of `get`. */
+  pages<Page extends RangeResponse>(
     range: KeyRange,
     get: (key: Uint8Array, options: PageOptions) => Promise<Page>,
   ): AsyncGenerator<Page, void, undefined> {
-    const over = new AbortController();
-    const { signal } = over;
-    const pages = pagesOf(range, {}, (key, { rangeEnd }) =>
+    return pagesOf(range, {}, (key, { rangeEnd }) =>
       this.read({
         keysMax: pageKeysMax,
-        signal,
-        send: (limit, options) => get(key, { rangeEnd, limit, signal, ...options }),
+        send: (limit, options) => get(key, { rangeEnd, limit, ...options }),
         pairsOf: ({ kvs }) => kvs,
       }),
     );
-    try {
-      for (let page = await pages.next(); !page.done;) {
-        const next = pages.next();
-        // It is awaited in its turn.
-        next.catch(() => {});
-        // The request leaves at the end of a turn.
-        if (page.value.more) await pause(0);
-        yield page.value;
-        page = await next;
-      }
-    } finally {
-      over.abort();
-    }
   }
 
   private async attempt<Answer>(read: SizedRead<Answer>): Promise<Answer> {
