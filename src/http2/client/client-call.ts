@@ -75,8 +75,9 @@ export class ClientCall implements StreamHandler {
   }
 
   limit(timeoutMs: number): void {
-    const exceeded = new RpcStatus(StatusCode.DeadlineExceeded, "context deadline exceeded");
-    this.timer = setTimeout(() => this.finish(exceeded), timeoutMs);
+    const expire = (): void =>
+      this.finish(new RpcStatus(StatusCode.DeadlineExceeded, "context deadline exceeded"));
+    this.timer = setTimeout(expire, timeoutMs);
   }
 
   /**
@@ -173,8 +174,12 @@ function fieldValue(fields: readonly HeaderField[], name: string): string | unde
   return fields.find((field) => field.name === name)?.value;
 }
 
+/** Calls share it, because an error takes long to record its stack. */
+const succeeded = new RpcStatus(StatusCode.Ok, "");
+
 function statusOf(trailers: readonly HeaderField[], head: readonly HeaderField[]): RpcStatus {
   const code = fieldValue(trailers, "grpc-status");
+  if (code === "0") return succeeded;
   if (code === undefined) {
     const http = fieldValue(head, ":status") ?? "none";
     const text = `unexpected HTTP status code received from server: ${http}`;
