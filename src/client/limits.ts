@@ -92,8 +92,6 @@ export const clientLimits = {
   clientSettleMs: 10_000,
   /** Longest time in ms for which a session expects a request that it gave up, while some member does not answer. */
   clientLateRequestMsMax: 3_600_000,
-  /** Names of unknown options that get a warning. A program that passes its data as options has ever new ones. */
-  clientUnknownOptionsMax: 100,
   /** A stream, or a call that seems to lack a user or has a supplied token, fails after this many attempts, each refused with a new token. */
   clientTokenRefusalsMax: 3,
   /**

@@ -1,11 +1,10 @@
 /**
- * Warns of options that the client does not know, which a program without types can give. Programs share one object between calls, so a
- * name is known if any call has it. The compiler refuses a table below that lacks a name of the types, or has another one.
+ * Refuses options that the client does not know, which a program without types can give: a misspelled one would store a key for ever, or
+ * read the wrong keys. Programs share one object between calls, so a name is known if any call has it.
+ * The compiler refuses a table below that lacks a name of the types, or has another one.
  */
-import { clientLimits } from "./limits.js";
+import { GrpcCode, unsentError } from "./errors.js";
 import type { AuthOptions, ConnectOptions, TimeoutOptions, TlsOptions } from "./options.js";
-
-const unknownOptionCode = "QUORATE_UNKNOWN_OPTION";
 
 /** The property names of all members of a union. */
 export type NamesOf<Options> = Options extends unknown ? keyof Options : never;
@@ -125,16 +124,9 @@ const tlsNames = namesOf<TlsOptions>({
 });
 const authNames = namesOf<AuthOptions>({ user: true, password: true, token: true });
 
-/** It is declared here, because the dashboard compiles this file without the types of Node.js. */
-declare const process: { emitWarning(text: string, options: { code: string }): void };
-
-const reported = new Set<string>();
-
-/** Warns once about an option. It never shows the value, which may be a secret. */
-function warn(name: string, text: string): void {
-  if (reported.has(name) || reported.size >= clientLimits.clientUnknownOptionsMax) return;
-  reported.add(name);
-  process.emitWarning(text, { code: unknownOptionCode });
+/** The text never shows the value, which may be a secret. */
+function refuse(text: string): never {
+  throw unsentError(GrpcCode.InvalidArgument, text);
 }
 
 function check(options: unknown, known: ReadonlySet<string>, owner: string, path = ""): void {
@@ -143,11 +135,11 @@ function check(options: unknown, known: ReadonlySet<string>, owner: string, path
     // Inherited names are methods, like `abort` of an `AbortController` that is given for its `signal`.
     if (known.has(name) || !Object.hasOwn(options, name)) continue;
     if ((options as Record<string, unknown>)[name] !== undefined)
-      warn(name, `${owner} has no option "${path}${name}", and ignores it`);
+      refuse(`${owner} has no option "${path}${name}"`);
   }
 }
 
-/** The connection calls this for each request. So only a call that does not pass its options on needs to. */
+/** The connection calls this for each request. So only a call that does something before, or does not pass its options on, needs to. */
 export function checkOptions(options: object): void {
   check(options, callNames, "quorate's client");
 }
@@ -156,21 +148,24 @@ export function checkOptions(options: object): void {
 export function checkLeaseOptions(options: { readonly ttlSeconds?: unknown; readonly ttl?: unknown }): void {
   checkOptions(options);
   if (options.ttl !== undefined && options.ttlSeconds === undefined)
-    warn("ttl", 'quorate\'s sessions and services have no option "ttl", and ignore it: use "ttlSeconds"');
+    refuse('quorate\'s sessions and services have no option "ttl": use "ttlSeconds"');
 }
 
-/** A put may get the options of a session, so their `ttlSeconds` must not make its key expire. Without a lease, it is probably a mistake. */
-export function checkPutOptions(options: {
-  readonly ttl?: unknown;
-  readonly lease?: unknown;
-  readonly ttlSeconds?: unknown;
-}): void {
-  if (options.ttlSeconds !== undefined && options.ttl === undefined && options.lease === undefined)
-    warn("ttlSeconds", 'quorate\'s put has no option "ttlSeconds", and ignores it: use "ttl"');
-}
+/** Other calls have these names for a lease and its TTL. A put that ignored one would store its key for ever. */
+const putSynonyms = [
+  ["ttlSeconds", "ttl"],
+  ["id", "lease"],
+  ["ID", "lease"],
+] as const;
 
-export function warnOfUnusedTtl(): void {
-  warn("put's ttl", 'quorate\'s put ignores "ttl" together with "lease" or "ignoreLease"');
+/** A put may get the options of a session or a grant, if it also says how long its key lives. */
+export function checkPutOptions(options: Partial<Record<CallOptionName, unknown>>): void {
+  if (typeof options !== "object")
+    refuse(`the options of a put are an object, such as { lease } or { ttl }, and not a ${typeof options}`);
+  checkOptions(options);
+  if (options.ttl !== undefined || options.lease !== undefined || options.ignoreLease === true) return;
+  for (const [name, own] of putSynonyms)
+    if (options[name] !== undefined) refuse(`quorate's put has no option "${name}": use "${own}"`);
 }
 
 export function checkConnectOptions(options: ConnectOptions): void {

@@ -1,14 +1,16 @@
-/** If these fail, a misspelled option is ignored in silence, or a correct program prints warnings. */
-import { beforeEach, expect, test, vi } from "vitest";
+/** If these fail, a misspelled option is ignored in silence, or a correct program is refused. */
+import { expect, test } from "vitest";
 import {
   compare,
   connect,
   del,
+  GrpcCode,
   get,
   type LiveDecoder,
   type Permission,
   put,
   type QuorateClient,
+  type QuorateClientError,
   type UsageMaxima,
 } from "../../src/client/index.js";
 import {
@@ -57,17 +59,6 @@ type _Surplus = Nothing<Exclude<CallOptionName, NamesOf<AnyOptions>>>;
 const server = forAllTests(startServer, "stop");
 const client = forAllTests(() => server.client());
 
-let warnings: string[];
-beforeEach(() => {
-  warnings = [];
-  const spy = vi.spyOn(process, "emitWarning").mockImplementation((text, options) => {
-    if ((options as { code?: string })?.code === "QUORATE_UNKNOWN_OPTION") warnings.push(String(text));
-  });
-  return () => spy.mockRestore();
-});
-
-const warnedNames = () => warnings.map((text) => /"(.*?)"/.exec(text)![1]);
-
 async function first(items: AsyncIterable<unknown>): Promise<void> {
   for await (const _ of items) return;
 }
@@ -88,7 +79,10 @@ async function callAll(own: QuorateClient, optionsFor: () => object): Promise<vo
   await own.keys.list("k", optionsFor());
   await own.limits.set({ prefix: "k" }, optionsFor(), optionsFor());
   await own.maintenance.status(optionsFor());
-  await expect(own.standby.promote(optionsFor(), optionsFor())).rejects.toThrow();
+  // The member is no standby, so it refuses a call that was sent.
+  await own.standby.promote(optionsFor(), optionsFor()).catch((error: QuorateClientError) => {
+    if (error.endpoint === undefined) throw error;
+  });
   await using watch = own.watch("k", optionsFor());
   await watch.ready(optionsFor());
   await using copy = await own.live("k", optionsFor());
@@ -109,62 +103,79 @@ async function callAll(own: QuorateClient, optionsFor: () => object): Promise<vo
   await first(services.watch("shop", optionsFor()));
 }
 
-test.each(["client", "namespace"])("each call of a %s warns of an unknown option", async (kind) => {
-  const given: string[] = [];
-  await callAll(kind === "client" ? client : client.namespace("n/"), () => {
-    given.push(`${kind}${given.length}`);
-    return { [given.at(-1)!]: true };
-  });
-  expect(warnedNames()).toEqual(given);
+const refusalOf = (text: string) => ({
+  code: GrpcCode.InvalidArgument,
+  message: expect.stringContaining(text),
+  mayHaveBeenApplied: false,
 });
 
-test("a name is reported once, without its value, and the call works", async () => {
-  for (const key of ["a", "b"]) await client.kv.put(key, "v", { tll: "secret", ttl: 60 } as object);
-  expect((await client.kv.get("b", { tll: 1 } as object)).count).toBe(1n);
-  expect(warnings).toEqual([`quorate's client has no option "tll", and ignores it`]);
+test.each(["client", "namespace"])("each call of a %s refuses an unknown option", async (kind) => {
+  const own = kind === "client" ? client : client.namespace("n/");
+  let calls = 0;
+  await callAll(own, () => ({ value: String(++calls) }));
+  for (let wrong = 0; wrong < calls; wrong++) {
+    let at = 0;
+    const all = callAll(own.namespace(`${wrong}/`), () => (at++ === wrong ? { [`typo${wrong}`]: true } : {}));
+    await expect(all, `call ${wrong}`).rejects.toMatchObject(refusalOf(`"typo${wrong}"`));
+  }
 });
 
-test("shared options, undefined values, ranges and the client's own calls cause no warning", async () => {
+test.each<[unknown, string]>([
+  [{ leaseId: 1n }, `quorate's client has no option "leaseId"`],
+  [{ ttl: 60, prevKV: true }, '"prevKV"'],
+  [{ ttlSeconds: 60 }, 'use "ttl"'],
+  [{ id: 1n }, 'use "lease"'],
+  [60, "such as { lease } or { ttl }"],
+])("a put with %o writes no key, and grants no lease", async (given, text) => {
+  const options = given as object;
+  const { leases } = await client.leases.list();
+  const puts = [
+    () => client.put("forever", "v", options),
+    () => client.kv.put("forever", "v", options),
+    () => client.update("forever", () => "v", options),
+    () => put("forever", "v", options),
+  ];
+  for (const one of puts) await expect(Promise.try<unknown, []>(one)).rejects.toMatchObject(refusalOf(text));
+  expect(await client.get("forever")).toBeUndefined();
+  expect((await client.leases.list()).leases.length).toBeLessThanOrEqual(leases.length);
+});
+
+test("a lock stays held after an unlock with an unknown option", async () => {
+  await using session = await openSession(client);
+  const held = await new Mutex(session, "held").lock();
+  await expect(held.unlock({ timeout: 1 } as object)).rejects.toMatchObject(refusalOf('"timeout"'));
+  await expect(session.close({ timeout: 1 } as object)).rejects.toMatchObject(refusalOf('"timeout"'));
+  expect([held.lost.aborted, session.lost.aborted]).toEqual([false, false]);
+});
+
+test("shared options, undefined values and ranges are accepted", async () => {
   const shared = { timeoutMs: 30_000, prevKv: true, limit: 5n, serializable: true, label: undefined };
   await callAll(client, () => shared);
   await callAll(client, () => new AbortController());
-  const range = { key: "a", rangeEnd: "b" };
-  await client.kv.get(range.key, range);
-  expect(warnings).toEqual([]);
+  const range = { key: "k", rangeEnd: "l" };
+  expect((await client.kv.get(range.key, range)).count).toBe(1n);
 });
 
 test("a session names its own option for the `ttl` of a put", async () => {
-  await using _session = await openSession(client, { ttl: 5 } as object);
-  expect(warnings).toEqual([expect.stringContaining('use "ttlSeconds"')]);
+  await expect(openSession(client, { ttl: 5 } as object)).rejects.toMatchObject(
+    refusalOf('use "ttlSeconds"'),
+  );
 });
 
-test("a put with the `ttlSeconds` of a session keeps its key, and names its own option unless it has a lease", async () => {
-  const shared = { ttlSeconds: 600, timeoutMs: 30_000 };
-  await using session = await openSession(client, shared);
-  await client.kv.put("shared", "v", { ...shared, lease: session.lease });
-  expect(warnings).toEqual([]);
-  await client.kv.put("shared", "v", shared);
-  expect((await client.kv.get("shared")).kvs[0]!.lease).toBe(0n);
-  expect(warnings).toEqual([expect.stringContaining('use "ttl"')]);
-});
-
-test("a put that names its lease ignores a `ttl`", async () => {
+test("a put that names its lease ignores a `ttl`, and the `ttlSeconds` of a session", async () => {
   const { id: lease } = await client.leases.grant(600);
-  const shared = { lease, ttl: 5 };
+  const shared = { lease, ttl: 5, ttlSeconds: 5 };
   await client.kv.put("leased", "1", shared);
   await client.kv.put("leased", "2", { ignoreLease: true, ttl: 5 });
   expect((await client.kv.get("leased")).kvs[0]!.lease).toBe(lease);
   expect(put("leased", "3", shared)).toEqual(put("leased", "3", { lease }));
-  expect(warnings).toEqual([expect.stringContaining('ignores "ttl"')]);
 });
 
-test("connect warns of its unknown options, also of nested ones", async () => {
-  const mistakes = {
-    user: "me",
-    timeouts: { dial: 1 },
-    tls: { ca: "" },
-    auth: { token: "t", username: "me" },
-  };
-  await connect({ endpoints: [server.endpoint], ...(mistakes as object) }).close();
-  expect(warnedNames()).toEqual(["user", "timeouts.dial", "tls.ca", "auth.username"]);
+test.each([
+  ["user", { user: "me" }],
+  ["timeouts.dial", { timeouts: { dial: 1 } }],
+  ["tls.ca", { tls: { ca: "" } }],
+  ["auth.username", { auth: { token: "t", username: "me" } }],
+])("connect refuses the option %s", (name, mistake: object) => {
+  expect(() => connect({ endpoints: [server.endpoint], ...mistake })).toThrow(`no option "${name}"`);
 });

@@ -6,6 +6,7 @@ import { isTransient } from "../errors.js";
 import { type CallOptions, type Compare, compare, type ResponseHeader } from "../index.js";
 import { clientLimits } from "../limits.js";
 import { awaitRelease, lossController } from "../loss.js";
+import { checkOptions } from "../unknown-options.js";
 import { type State, untilGone } from "./follow.js";
 import { readPatiently, retryInBackground } from "./patient-reads.js";
 import { frontOptions, type QueueEntry, type Waiter } from "./queue-key.js";
@@ -112,6 +113,7 @@ export abstract class HeldEntry implements AsyncDisposable {
   }
 
   protected async leave(options: CallOptions = {}): Promise<void> {
+    checkOptions(options);
     const { session, guard } = this;
     const seemsHeld = !session.lost.aborted && guard.loss === undefined;
     this.end ??= { loss: guard.loss };

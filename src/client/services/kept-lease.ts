@@ -14,6 +14,7 @@ import { awaitRelease, lossController } from "../loss.js";
 import type { LeaseNames } from "../names.js";
 import type { CallOptions } from "../options.js";
 import type { LeaseKeepAliveResponse } from "../responses.js";
+import { checkOptions } from "../unknown-options.js";
 
 /** Renewals per TTL while the member answers, as in etcd's client. */
 const renewalsPerTtl = 3;
@@ -153,6 +154,7 @@ export class KeptLease implements AsyncDisposable {
    * `QuorateClientError`.
    */
   async revoke(options: CallOptions = {}): Promise<void> {
+    checkOptions(options);
     this.giveUp("this program revoked it", undefined);
     try {
       await this.owner.revoke(this.id, options);

@@ -13,7 +13,7 @@ import {
 import { type BytesLike, type IntegerLike, type RangeOptions, toBytes, toKeyRange } from "../bytes.js";
 import { GrpcCode, unsentError } from "../errors.js";
 import type { DeleteRangeResponse, PutResponse, RangeResponse } from "../responses.js";
-import { checkOptions, checkPutOptions, warnOfUnusedTtl } from "../unknown-options.js";
+import { checkOptions, checkPutOptions } from "../unknown-options.js";
 
 declare const resultType: unique symbol;
 
@@ -153,14 +153,12 @@ export function putRequest(key: BytesLike, value: BytesLike, options: PutOptions
   };
 }
 
-/** True if the put needs a new lease. As for `lease`, 0 and null mean none. */
+/** True if the put needs a new lease. As for `lease`, 0 and null mean none. Errors: InvalidArgument for an unknown option. */
 export function hasTtl(options: PutOptions & TtlOptions): boolean {
   checkPutOptions(options);
   const ttl = options.ttl ?? 0;
   if (ttl === 0 || ttl === 0n) return false;
-  const namesLease = leaseIdOf(options.lease) !== 0n || options.ignoreLease === true;
-  if (namesLease) warnOfUnusedTtl();
-  return !namesLease;
+  return leaseIdOf(options.lease) === 0n && options.ignoreLease !== true;
 }
 
 export function deleteRequest(key: BytesLike, options: DeleteOptions): DeleteRangeRequest {
@@ -175,7 +173,6 @@ export function get(key: BytesLike, options: GetOptions = {}): Operation<RangeRe
 
 /** A write as one operation of a transaction. Each branch may write a key only once. Errors: InvalidArgument for a `ttl` without a lease. */
 export function put(key: BytesLike, value: BytesLike, options: PutOptions = {}): Operation<PutResponse> {
-  checkOptions(options);
   if (hasTtl(options)) {
     const text =
       "a put in a transaction cannot have a ttl: call leases.grant first, and pass its id as lease";

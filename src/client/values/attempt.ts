@@ -76,7 +76,6 @@ export class Attempt implements Stm {
   }
 
   put(key: BytesLike, value: unknown, options: Partial<WithCodec<unknown>> & KeptLeaseOption = {}): void {
-    checkOptions(options);
     if (hasTtl(options))
       throw unsentError(
         GrpcCode.InvalidArgument,
