@@ -1,5 +1,6 @@
 /** If this fails, an export over a thin link gives up a large page that is still arriving. */
 
+import "../../support/vitest/own-modules.js";
 import { once } from "node:events";
 import { createServer, type Http2ServerResponse } from "node:http2";
 import type { AddressInfo } from "node:net";

@@ -1,4 +1,5 @@
 /** If these fail, a command that moves many keys times out on a thin link or a slow cluster, or leaves a long link idle. */
+import "../../support/vitest/own-modules.js";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { pause } from "../../../src/base/timers.js";
 import { callWithRetries } from "../../../src/client/changes/calls.js";
