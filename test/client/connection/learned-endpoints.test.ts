@@ -125,7 +125,7 @@ test("another cluster at a learned address gets no write", async () => {
 });
 
 test("another cluster at a learned address gets neither a password nor a token", async () => {
-  await using cluster = await startCluster({ bcryptCost: 4 });
+  await using cluster = await startCluster();
   await enableRoot(cluster.client().auth, "secret");
   const [first, moved, third] = cluster.members as [TestMember, TestMember, TestMember];
   await using client = connect({ endpoints: [first.endpoint], auth: { user: "root", password: "secret" } });
