@@ -15,7 +15,7 @@ export interface ClientMethod<Request, Response> {
   readonly waits?: boolean;
   /** True if the call never logs in, and has a token only if the client has one. A login may wait at the member that is in doubt. */
   readonly isProbe?: boolean;
-  /** True if the call carries no secret, and so may go to a learned endpoint whose cluster is not known yet. */
+  /** @internal True if the call carries no secret, and so may go to a learned endpoint whose cluster is not known yet. */
   readonly isAnonymous?: boolean;
   /** True if the call concerns the member that serves it. A program that has named one endpoint means that member, and no learned one. */
   readonly isAboutMember?: boolean;
