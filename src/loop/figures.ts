@@ -9,10 +9,10 @@ export const loopFigures = {
   slicesPart: 1 / 4,
   /** No step of long work takes longer. Requests that may take a step share so much of a turn, and slices at most so much. */
   stepMs: 10,
-  /** Long work of clients rests between its slices for so long after each stage of a write. By then, the next stage has come on a fast network. */
-  writeUnderWayMs: 2,
-  /** The member's own long work does so for longer, because no answer waits for it, and all members compact at the same time. */
-  writingMs: 100,
+  /** Long work sleeps for a millisecond at most once in this time, on average. So sleep makes it a seventh longer at most. */
+  restGapMs: 8,
+  /** So many rests can be saved up: enough for all stages of a write. */
+  restsSavedMax: 8,
   /** Work that waited costs at least this, so that clients alternate also where the clock is too coarse for it. */
   costMsMin: 0.001,
   /** Waiting calls get more time in a turn whose other work takes longer, up to the default interval of heartbeats. */

@@ -4,6 +4,7 @@ import type { Origin } from "./client.js";
 import { loopFigures } from "./figures.js";
 import { Handshakes } from "./handshakes.js";
 import type { LoopPort, LoopReadings, LoopSource } from "./port.js";
+import { Rests } from "./rests.js";
 import { Samples } from "./samples.js";
 import { SlowReads } from "./slow-reads.js";
 import { TimeShare, type WorkQueue } from "./time-share.js";
@@ -20,7 +21,8 @@ export class Loop implements LoopPort {
   /** The member's own long work has a queue apart from that of clients, because writes wait for its flushes. */
   private readonly slices: TimeShare;
   private backlogMs = Number.NEGATIVE_INFINITY;
-  private wroteMs = Number.NEGATIVE_INFINITY;
+  private readonly rests: Rests;
+  private areWritesInFlight = false;
   /** The time that requests may still take in this turn, while `calls` is open. */
   private leftMs = 0;
 
@@ -29,6 +31,7 @@ export class Loop implements LoopPort {
     this.readings = source;
     this.samples = new Samples(source);
     this.handshakes = new Handshakes(source);
+    this.rests = new Rests(source);
     this.slices = new TimeShare(
       { partOfOthers: slicesPart, msMin: source.sliceMs, msMax: stepMs },
       source,
@@ -47,6 +50,7 @@ export class Loop implements LoopPort {
     if (runningSinceMs !== undefined && source.nowMs() - runningSinceMs < source.sliceMs) return atOnce;
     const [own, clients] = slices.queues;
     slices.open();
+    if (origin !== undefined) this.rests.end();
     return new Promise((resume) => (origin === undefined ? own : clients).push(origin, resume, 0));
   };
 
@@ -73,8 +77,8 @@ export class Loop implements LoopPort {
     return new Promise((resume) => streams.push(origin, resume, 0));
   }
 
-  noteWrite(): void {
-    this.wroteMs = this.source.nowMs();
+  noteWrites(areInFlight: boolean): void {
+    this.areWritesInFlight = areInFlight;
   }
 
   get isOverloaded(): boolean {
@@ -90,16 +94,11 @@ export class Loop implements LoopPort {
     return this.calls.queues[1];
   }
 
-  /**
-   * Beside writes, long work leaves the CPU between its slices. A thread that sleeps is woken at once, and one that always runs waits
-   * for the kernel's time slices beside the disk's threads, V8's and other programs.
-   */
+  /** Only the member's own work sleeps, and never while that of a client waits. */
   private afterSlices(): Promise<void> {
-    const { slices, source } = this;
-    const [own, clients] = slices.queues;
-    const { writeUnderWayMs, writingMs } = loopFigures;
-    const yieldingMs = clients.size > 0 ? writeUnderWayMs : own.size > 0 ? writingMs : 0;
-    return source.nowMs() - this.wroteMs < yieldingMs ? source.rest() : source.nextTurn();
+    const [own, clients] = this.slices.queues;
+    const givesWay = this.areWritesInFlight && own.size > 0 && clients.size === 0;
+    return givesWay ? this.rests.take() : this.source.nextTurn();
   }
 
   private openCalls(): void {

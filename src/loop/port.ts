@@ -36,8 +36,8 @@ export interface LoopPort {
   readonly nextStep: (origin?: Origin) => Promise<void>;
   /** A stream awaits this after many keep-alives, and a connection after sending much. They share the time of a turn with lists. */
   nextShare(origin: Origin | undefined): Promise<void>;
-  /** Call it in each turn that appends or applies entries. Long work then gives way. */
-  noteWrite(): void;
+  /** Call it in each turn that appends or applies entries. The member's long work gives way while the log has entries to apply. */
+  noteWrites(areInFlight: boolean): void;
   /** True while clients ask for more than the turns have time for. */
   readonly isOverloaded: boolean;
   readonly handshakes: {

@@ -167,7 +167,9 @@ export async function assembleMember<Peers extends MemberPeers>(
   const answers = peerAnswers(own, { ...context, ...answering, leaseTiming, monitor, access });
   const parts = { ...answering, answers };
   observer.assembled(parts);
-  driver.on("behind", News.Appends | News.State, () => ports.loop.noteWrite());
+  driver.on("behind", News.Appends | News.State, () =>
+    ports.loop.noteWrites(core.raft.state.log.lastIndex() > core.applied),
+  );
   driver.on("behind", News.Turn, (effects) => observer.turned(effects));
   const stopTimers = startTimers(own, { ...context, ...parts, plans, programs, monitor, rolledBack });
   return new RunningMember(ids, { ...context, parts, access, upkeep, publisher, stopTimers });

@@ -95,22 +95,60 @@ test("the member's own work gets half of the time beside that of any number of h
   expect(ownMs! / others.reduce((sum, ms) => sum + ms)).toBeCloseTo(1, 1);
 });
 
-/** The rests of long work with two slices, which begins so long after a write. */
-async function restsOf(origin: Origin | undefined, afterWriteMs: number): Promise<number> {
-  let [nowMs, rests] = [0, 0];
-  const loop = testLoop({ nowMs: () => nowMs, rest: async () => void rests++ });
-  loop.noteWrite();
-  nowMs += afterWriteMs;
-  await loop.nextStep(origin);
-  await loop.nextStep(origin);
-  return rests;
+/** Runs 1,000 ms of long work for each origin. `isWriting` says when a write is in flight. Returns the times at which the thread slept. */
+async function restsOf(
+  origins: readonly (Origin | undefined)[],
+  isWriting: (nowMs: number) => boolean,
+): Promise<number[]> {
+  const { sliceMs } = loopFigures;
+  const restsMs: number[] = [];
+  let nowMs = 0;
+  const rest = async (): Promise<void> => void restsMs.push(nowMs++);
+  const loop = testLoop({ nowMs: () => nowMs, idleMs: () => restsMs.length, sliceMs, rest });
+  const work = origins.map(async (origin) => {
+    for (let usedMs = 0; usedMs < 1_000; usedMs += sliceMs) {
+      await loop.nextStep(origin);
+      nowMs += sliceMs;
+      loop.noteWrites(isWriting(nowMs));
+    }
+  });
+  await Promise.all(work);
+  return restsMs;
 }
 
+test("the member's long work sleeps after each slice while one of 20 writes a second is in flight, and only then", async () => {
+  const restsMs = await restsOf([undefined], (nowMs) => nowMs % 50 >= 46);
+  const eachWrite = times(21, (write) => [46, 47.5, 49].map((ms) => 50 * write + ms));
+  expect(restsMs).toEqual(eachWrite.flat());
+});
+
+test("sleep makes long work less than a fifth longer, although a write is always in flight", async () => {
+  const { length } = await restsOf([undefined], () => true);
+  expect(length).toBeGreaterThan(100);
+  expect(length).toBeLessThan(200);
+});
+
+test("a time without writes saves up only a few rests", async () => {
+  const { length } = await restsOf([undefined], (nowMs) => nowMs > 900 && nowMs < 940);
+  expect(length).toBeLessThanOrEqual(loopFigures.restsSavedMax + 40 / loopFigures.restGapMs);
+});
+
 test.each([
-  ["a client's", connection("a"), loopFigures.writeUnderWayMs],
-  ["the member's own", undefined, loopFigures.writingMs],
-])("%s long work leaves the CPU between its slices only beside writes", async (_name, origin, yieldingMs) => {
-  expect([await restsOf(origin, yieldingMs - 1), await restsOf(origin, yieldingMs)]).toEqual([1, 0]);
+  ["alone", [connection("a")]],
+  ["beside the member's own", [undefined, connection("a")]],
+])("the thread never sleeps while a client's long work waits %s", async (_name, origins) => {
+  expect(await restsOf(origins, () => true)).toEqual([]);
+});
+
+test("a client's step ends a rest", async () => {
+  const resting = Promise.withResolvers<void>();
+  const rest = (): Promise<void> => new Promise(() => resting.resolve());
+  const loop = testLoop({ rest });
+  loop.noteWrites(true);
+  const own = loop.nextStep().then(() => loop.nextStep());
+  await resting.promise;
+  loop.noteWrites(false);
+  await expect(Promise.all([own, loop.nextStep(connection("a"))])).resolves.toHaveLength(2);
 });
 
 test("the time of a rest makes the next slice no longer", async () => {
@@ -122,7 +160,7 @@ test("the time of a rest makes the next slice no longer", async () => {
     time.idleMs += 20;
   };
   const loop = testLoop({ nowMs: () => time.nowMs, idleMs: () => time.idleMs, sliceMs: 0.5, rest });
-  loop.noteWrite();
+  loop.noteWrites(true);
   for (; slices.length < 3; time.nowMs += 0.25) await loop.nextStep();
   expect(slices.slice(0, 3)).toEqual([0.5, 1, 1.5]);
 });

@@ -311,8 +311,9 @@ test.each(lists)("%s (%s) is checked again after its wait", async (method, _vari
   expect(linearized > 0).toBe(method !== "KeyList" && method !== "LeaseLeases");
 });
 
-test("the member tells the loop of its writes, to which long work gives way", async () => {
-  using noteWrite = vi.spyOn(processLoop, "noteWrite");
+test("the member tells the loop while a write is in flight, so that long work gives way only then", async () => {
+  using noteWrites = vi.spyOn(processLoop, "noteWrites");
   await call("Put", { key });
-  expect(noteWrite).toHaveBeenCalled();
+  expect(noteWrites).toHaveBeenCalledWith(true);
+  expect(noteWrites).toHaveBeenLastCalledWith(false);
 });
