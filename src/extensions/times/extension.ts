@@ -30,22 +30,33 @@ export const times: Extension = {
           const changed = recorder.toSave();
           if (changed !== undefined) await writeTimes(dataDir, changed, logger);
         });
+        // Only a change starts this timer, so that it never wakes an idle member.
+        let cancelSave: (() => void) | undefined;
+        const look = (): void => {
+          recorder.look();
+          if (!recorder.hasUnsaved) return;
+          cancelSave ??= clock.after(timeLimits.saveMs, () => {
+            cancelSave = undefined;
+            void save();
+          });
+        };
         let cancelLook = (): void => {};
         lookSoon = () => {
           instance.isIdle = true;
           recorder.endSilence();
           cancelLook = clock.after(timeLimits.lookMs, () => {
             instance.isIdle = false;
-            recorder.look();
+            look();
           });
         };
-        const stopSaves = clock.every(timeLimits.saveMs, () => void save());
         return {
-          ready: async () => recorder.look(),
+          ready: async () => look(),
           close: () => {
             instance.isIdle = true;
             cancelLook();
-            stopSaves();
+            cancelSave?.();
+            // `ready` may still come, and must start no timer.
+            cancelSave = () => {};
             recorder.stop();
             return save();
           },

@@ -4,7 +4,7 @@ export const timeLimits = {
   lookMs: 1_000,
   /** Marks that a member keeps: 90 kB in its file. Under constant writes, a time is then known to about 1 % of its age. */
   marksMax: 2_000,
-  /** Time between two writes of the file, in ms. A crash loses the marks of this time. */
+  /** Time from a change to the next write of the file, in ms. A crash loses the marks of this time. */
   saveMs: 30_000,
   /** A smaller step of the wall clock is ignored, in ms. */
   clockStepMsMin: 100,

@@ -81,6 +81,10 @@ export class TimeRecorder {
     return mark === undefined ? this.marks : [...this.marks, mark];
   }
 
+  get hasUnsaved(): boolean {
+    return this.isChanged;
+  }
+
   /** Undefined if nothing has changed since the last call. */
   toSave(): SavedTimes | undefined {
     if (!this.isChanged) return undefined;
