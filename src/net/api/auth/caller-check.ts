@@ -139,8 +139,10 @@ export class CallerCheck {
     untilMs: number,
     { cluster, catchUpMsMax, counts, right }: StreamRules,
   ): (request: unknown) => Caller | Promise<Caller> {
-    const { identification, clock } = this.deps;
+    const { identification, clock, member } = this.deps;
     let caughtUpCount = 0;
+    // Without authentication, all requests have one caller. Among thousands of streams, a look at the right would miss the CPU's cache.
+    let withoutAuth: Caller | undefined;
     const admitLate = (request: unknown): Caller => {
       const late = this.admit(request, call, untilMs, this.loginOf(right));
       right.admitted(late.identity);
@@ -160,9 +162,12 @@ export class CallerCheck {
       );
     };
     return (request) => {
+      const { enabled } = member.access.auth;
+      if (!enabled && withoutAuth !== undefined) return withoutAuth;
       const caller = this.admitNow(request, call, untilMs, this.loginOf(right));
       if (caller === undefined) return catchUpFor(request);
       right.admitted(caller.identity);
+      if (!enabled) withoutAuth = caller;
       return caller;
     };
   }
