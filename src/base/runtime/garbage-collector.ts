@@ -9,18 +9,31 @@ import { constants, type PerformanceEntry, PerformanceObserver } from "node:perf
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 
-/**
- * Returns a function that starts a collection of all garbage. V8 then works in small steps and finishes within some ten
- * milliseconds.
- */
-export function garbageCollector(): () => void {
+export interface GarbageCollector {
+  /** Frees the young generation's garbage, and the buffers that it refers to, within a millisecond. Compiled code stays. */
+  collectYoung(): void;
+  /**
+   * Starts a collection of all garbage. V8 then works in small steps and finishes within some ten milliseconds. It also discards the
+   * code that it has compiled for classes without a live object, such as those of requests.
+   */
+  collectAll(): void;
+}
+
+export function garbageCollector(): GarbageCollector {
   const collect = exposedCollector();
-  return () => {
-    setFlagsFromString("--stress-incremental-marking");
-    // An object that survives two young collections moves to the old generation, so the young one is empty afterwards.
-    collect({ type: "minor" });
-    collect({ type: "minor" });
-    setFlagsFromString("--no-stress-incremental-marking");
+  const young = { type: "minor" } as const;
+  return {
+    collectYoung() {
+      // Another thread frees dead buffers, and the second collection waits for it. It also leaves the young generation empty.
+      collect(young);
+      collect(young);
+    },
+    collectAll() {
+      setFlagsFromString("--stress-incremental-marking");
+      // Only one call is safe: once V8 is marking, it answers a further one by finishing the whole collection in one pause.
+      collect(young);
+      setFlagsFromString("--no-stress-incremental-marking");
+    },
   };
 }
 
@@ -37,7 +50,7 @@ export function exposedCollector(): (options?: { readonly type: "minor" }) => vo
   return runInNewContext("gc");
 }
 
-const collectors: { now?: ReturnType<typeof exposedCollector>; inSteps?: () => void } = {};
+const collectors: { now?: ReturnType<typeof exposedCollector>; inSteps?: GarbageCollector } = {};
 
 /** Pauses the process. Afterwards only live memory is counted. */
 export function collectNow(): void {
@@ -56,5 +69,5 @@ export function collectInSteps(done: () => void): void {
     observer.disconnect();
     done();
   }).observe({ type: "gc" });
-  collectors.inSteps();
+  collectors.inSteps.collectAll();
 }

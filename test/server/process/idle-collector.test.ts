@@ -15,6 +15,8 @@ const mib = 1024 * 1024;
 describe("the idle collector", () => {
   let cpuMs = 0;
   let bytes = 0;
+  /** The part of `bytes` that is garbage of the young generation. */
+  let youngBytes = 0;
   let cachedBytes = 0;
   let collections = 0;
   let stop: () => void;
@@ -22,6 +24,7 @@ describe("the idle collector", () => {
   beforeEach(() => {
     cpuMs = 0;
     bytes = 30 * mib;
+    youngBytes = 0;
     cachedBytes = 0;
     collections = 0;
     vi.useFakeTimers();
@@ -33,9 +36,15 @@ describe("the idle collector", () => {
       () => ({ used_heap_size: bytes, external_memory: 0 }) as v8.HeapInfo,
     );
     stop = startIdleCollector(
-      () => {
-        collections++;
-        bytes = 20 * mib + cachedBytes;
+      {
+        collectYoung() {
+          bytes -= youngBytes;
+          youngBytes = 0;
+        },
+        collectAll() {
+          collections++;
+          bytes = 20 * mib + cachedBytes;
+        },
       },
       () => cachedBytes,
     );
@@ -61,6 +70,22 @@ describe("the idle collector", () => {
     expect(collections).toBe(1);
     pass(60, 0.01);
     expect(collections).toBe(2);
+  });
+
+  it("leaves the old generation alone under a light load, until that has grown", () => {
+    pass(60, 0.01);
+    const serve = (seconds: number, survivingBytes: number): void => {
+      for (let second = 0; second < seconds; second++) {
+        const garbageBytes = 7 * mib - youngBytes;
+        youngBytes += garbageBytes;
+        bytes += garbageBytes + survivingBytes;
+        pass(1, 0.04);
+      }
+    };
+    serve(60, mib / 40);
+    expect(collections).toBe(2);
+    serve(40, mib / 5);
+    expect(collections).toBe(3);
   });
 
   it("collects again after much new garbage, or after less if the member was idle for long", () => {
@@ -106,7 +131,7 @@ describe("a collection", () => {
     const script = `
       import { runInNewContext } from "node:vm";
       import { garbageCollector } from ${collectorModule};
-      const collect = garbageCollector();
+      const { collectAll } = garbageCollector();
       let cache = Array.from({ length: 100 }, () => Buffer.allocUnsafeSlow(1024 * 1024));
       globalThis.registry = new FinalizationRegistry(() => {
         console.log("freed");
@@ -117,11 +142,23 @@ describe("a collection", () => {
       // In a later turn, the stack no longer refers to the buffers.
       setImmediate(() => {
         cache = undefined;
-        setImmediate(collect);
+        setImmediate(collectAll);
       });
       setTimeout(() => console.log("still in memory"), 5_000);`;
     const options = ["--no-memory-reducer", "--input-type=module", "-e", script];
     expect(execFileSync(process.execPath, options, { encoding: "utf8" })).toBe("freed\n");
+  });
+
+  it("marks the heap once, in steps", () => {
+    const script = `
+      import { collectInSteps } from ${collectorModule};
+      const running = setInterval(() => {}, 10);
+      await new Promise(collectInSteps);
+      clearInterval(running);`;
+    const options = ["--no-memory-reducer", "--trace-gc", "--input-type=module", "-e", script];
+    const trace = execFileSync(process.execPath, options, { encoding: "utf8" });
+    expect(trace).toContain("finalize incremental marking");
+    expect(trace).not.toContain("forced finalization");
   });
 
   it("reports its end, also if it was under way when it was asked for", () => {
@@ -132,7 +169,7 @@ describe("a collection", () => {
       const running = setInterval(() => {}, 10);
       setTimeout(() => process.exit(), 60_000).unref();
       await collected();
-      garbageCollector()();
+      garbageCollector().collectAll();
       await collected();
       clearInterval(running);
       console.log("ended");`;
