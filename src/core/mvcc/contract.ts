@@ -83,10 +83,10 @@ export interface Fetch extends Wait {
   /** Call it before the wait begins. */
   add(main: Revision, sub: number): void;
   /**
-   * A scan calls this before the wait begins. The fetch then keeps values that would evict others from the cache. Try `peek` first, then
-   * `borrow`, and `release` it in the end.
+   * A scan calls this before the wait begins, with the bytes that it has fetched so far. The fetch may then keep its values out of the
+   * cache. Try `peek` first, then `borrow`, and `release` it in the end.
    */
-  bypassCache(): void;
+  bypassCache(earlierBytes: number): void;
   /** Ask in the order of `add`. The bytes are valid until `release` or the end of the turn. Undefined if it does not have them. */
   borrow(main: Revision, sub: number): Uint8Array | undefined;
   release(): void;
@@ -132,6 +132,8 @@ export interface RevisionHistory {
   walk(fromMain: Revision, visit: (record: RevisionRecord) => boolean, fromSub?: number): void;
   /** Fetches what a walk from `fromMain` needs for about `bytes` of whole revisions. Undefined if that is in memory. */
   fetchHistory(fromMain: Revision, bytes: number, fromSub?: number): Wait | undefined;
+  /** Evicts what `fetchHistory` has cached just before a revision. Buffers that die young cause no collection of the whole heap. */
+  evictHistory(beforeMain: Revision): void;
 }
 
 /** The keys of a lease. Only leased-keys.ts changes it. */

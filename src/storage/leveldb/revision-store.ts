@@ -163,6 +163,10 @@ export class LevelRevisionStore implements RevisionStore {
     return this.pending.hasAllFrom(fromMain) ? undefined : this.fetches.ofHistory(fromMain, fromSub, bytes);
   }
 
+  evictHistory(beforeMain: Revision): void {
+    this.fetches.evictHistory(beforeMain);
+  }
+
   walk(fromMain: Revision, visit: (record: RevisionRecord) => boolean, fromSub = 0): void {
     // After each write, the watches read the newest revisions, which wait for their flush.
     if (this.pending.hasAllFrom(fromMain)) {
@@ -240,7 +244,7 @@ export class LevelRevisionStore implements RevisionStore {
         await this.writerLock.write(() => this.writeBatch(batch));
         flushedBytes += batch.recordBytes;
       }
-      this.deps.observer.flushed(this.sinceMs(startedMs));
+      this.deps.observer.flushed(this.deps.clock.monotonicMs() - startedMs);
       await this.reclaimer.keepPace(flushedBytes);
     } finally {
       this.flushing = false;
@@ -299,7 +303,7 @@ export class LevelRevisionStore implements RevisionStore {
   /** Call the result when the snapshot or view is closed. */
   private timeSnapshot(): () => void {
     const startedMs = this.deps.clock.monotonicMs();
-    return () => this.deps.observer.snapshotClosed(this.sinceMs(startedMs));
+    return () => this.deps.observer.snapshotClosed(this.deps.clock.monotonicMs() - startedMs);
   }
 
   defragment(): Promise<void> {
@@ -331,10 +335,6 @@ export class LevelRevisionStore implements RevisionStore {
   freeState(): void {
     assert(this.writerLock.isStopped, "only a closed store loses its state records");
     this.content.state.free();
-  }
-
-  private sinceMs(startedMs: number): number {
-    return this.deps.clock.monotonicMs() - startedMs;
   }
 
   private async writeBatch(batch: PendingBatch): Promise<void> {

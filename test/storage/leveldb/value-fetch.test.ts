@@ -36,9 +36,13 @@ async function coldStore(cacheBytes = 130_000) {
   return { store, blockDisk, reads };
 }
 
-function fetchOf(store: LevelRevisionStore, mains: readonly number[], { isScan = false } = {}): Fetch {
+function fetchOf(
+  store: LevelRevisionStore,
+  mains: readonly number[],
+  { isScan = false, earlierBytes = 0 } = {},
+): Fetch {
   const fetch = store.fetch("client");
-  if (isScan) fetch.bypassCache();
+  if (isScan) fetch.bypassCache(earlierBytes);
   for (const main of mains) fetch.add(main, 0);
   return fetch;
 }
@@ -131,6 +135,55 @@ describe("a long value", () => {
     };
     await waitOver(fetchOf(store, [10]));
     expect(isPair(store.peek(10, 0), 10)).toBe(true);
+  });
+});
+
+describe("a scan of a store that fits into the cache", () => {
+  const roomyBytes = 10_000_000;
+  const late = { isScan: true, earlierBytes: 32 * 1024 * 1024 };
+  const mains = Array.from({ length: 120 }, (_, at) => 2 + at);
+
+  it("caches its first blocks, which it reads several at a time and once for all who wait", async () => {
+    const { store, reads } = await coldStore(roomyBytes);
+    await Promise.all([1, 2].map(() => waitOver(fetchOf(store, mains, { isScan: true }))));
+    expect(mains.filter((main) => !isPair(store.peek(main, 0), main))).toEqual([]);
+    expect(reads.length).toBeLessThan(7);
+    expect(Math.max(...reads)).toBeLessThanOrEqual(256 * 1024);
+  });
+
+  it("reads later blocks past the cache", async () => {
+    const { store } = await coldStore(roomyBytes);
+    const { cachedBytes } = store;
+    const scan = fetchOf(store, mains, late);
+    await waitOver(scan);
+    expect(mains.filter((main) => !isPair(store.peek(main, 0) ?? scan.borrow(main, 0), main))).toEqual([]);
+    expect(store.cachedBytes).toBe(cachedBytes);
+  });
+
+  it("caches later blocks too if it takes only a small part of each", async () => {
+    const { store } = await coldStore(roomyBytes);
+    await waitOver(fetchOf(store, [10, 30, 50], late));
+    expect([11, 31, 51].map((main) => store.isInMemory(main, 0))).toEqual([true, true, true]);
+  });
+
+  it.for([0, late.earlierBytes])("returns no damaged value after %d bytes", async (earlierBytes) => {
+    const { store, blockDisk } = await coldStore(roomyBytes);
+    blockDisk.files.get(1)![5_000]! ^= 1;
+    const scan = fetchOf(store, mains, { isScan: true, earlierBytes });
+    await waitOver(scan);
+    expect(store.peek(2, 0) ?? scan.borrow(2, 0)).toBeUndefined();
+    expect(() => store.read(2, 0)).toThrow(DamageError);
+    expect(isPair(store.read(100, 0), 100)).toBe(true);
+  });
+});
+
+describe("a replay of the history", () => {
+  it("evicts the blocks that it has fetched and passed, but none that was cached before", async () => {
+    const { store } = await coldStore(10_000_000);
+    await waitOver(fetchOf(store, [2, 3, 4, 5]));
+    await waitOver(store.fetchHistory(2, 1_000_000)!);
+    store.evictHistory(60);
+    expect([2, 40, 60, 100].map((main) => store.isInMemory(main, 0))).toEqual([true, false, true, true]);
   });
 });
 

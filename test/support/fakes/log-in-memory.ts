@@ -34,6 +34,8 @@ export abstract class LogInMemory {
 
   noteReplaced(): void {}
 
+  evictHistory(): void {}
+
   fetchHistory(): undefined {
     return undefined;
   }

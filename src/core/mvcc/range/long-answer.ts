@@ -78,7 +78,8 @@ export class LongAnswer extends LongMessage {
     const encoder = new RangeEncoder(undefined, field, this.pool);
     const copy = (pair: Uint8Array): void => encoder.takeBorrowed(pair);
     // A slow client would keep a whole block in memory with one of its values.
-    const take = (pair: Uint8Array): void => (isInLargerBlock(pair) ? copy(pair) : encoder.take(pair));
+    const take = (pair: Uint8Array): void =>
+      pair.length < limits.separatePartBytesMin || isInLargerBlock(pair) ? copy(pair) : encoder.take(pair);
     const isDone = cursor.nextInto({ take, takeBorrowed: copy }, limits.sliceKeysMax, bytesMax);
     const encoded = encoder.takeParts();
     for (const part of encoded) this.unreadBytes -= part.length;

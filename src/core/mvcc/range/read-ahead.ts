@@ -1,6 +1,6 @@
 /**
  * The values of a range that are not in memory. At the first of them, the next pairs are fetched as one window. While the range reads
- * that, the window after it is fetched. A range that ends within one window goes through the cache, and a longer one bypasses it.
+ * that, the window after it is fetched. A range that ends within one window goes through the cache, and a longer one may bypass it.
  *
  * Positions count down, as the pairs that the range still has to return. Example: with 500 left, a pair is missing. The first window takes
  * 200 pairs, so it ends at 300. The range waits, reads it, and meanwhile the window that ends at 100 is fetched.
@@ -28,6 +28,7 @@ export class ReadAhead {
   private readonly windows: Window[] = [];
   /** Where a window last lacked a pair that it should have. */
   private lostAt = -1;
+  private fetchedBytes = 0;
 
   constructor(private readonly log: RevisionLog) {}
 
@@ -75,9 +76,10 @@ export class ReadAhead {
 
   private open(from: RangePosition, fill: FillWindow): Fetch {
     const fetch = this.log.fetch("client");
-    if (this.awaited !== undefined) fetch.bypassCache();
+    if (this.awaited !== undefined) fetch.bypassCache(this.fetchedBytes);
     const end = fill(fetch, from);
-    if (end.remaining > 0) fetch.bypassCache();
+    if (end.remaining > 0) fetch.bypassCache(this.fetchedBytes);
+    this.fetchedBytes += fetch.bytes;
     this.windows.push({ fetch, end });
     return fetch;
   }

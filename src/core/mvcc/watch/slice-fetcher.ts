@@ -55,6 +55,8 @@ export class SliceFetcher {
     if (this.isFetching) return;
     const bytes = Math.max(source.shares.fetchBytesMax, limits.watchSliceBytes);
     this.fetch = source.history.fetchHistory(from, bytes);
+    // The pairs before later writes lie in the history that has been read.
+    if (this.fetch !== undefined && !this.index.wantAny) source.history.evictHistory(from);
     if (from <= this.missed) this.fetch ??= this.missingPrevious(source, from, bytes, end);
     this.fetch?.whenOver(this.fetched);
   }

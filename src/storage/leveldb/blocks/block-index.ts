@@ -37,6 +37,8 @@ export class BlockIndex {
   private readonly mains: Revision[] = [];
   private bytes = 0;
   private deadBytes = 0;
+  /** The last result of `floor`. A range mostly asks for the same block again. */
+  private found = 0;
 
   get length(): number {
     return this.blocks.length;
@@ -69,17 +71,24 @@ export class BlockIndex {
 
   /** The position of the last block that starts at or below a revision, or -1. */
   floor(main: Revision, sub: number): number {
+    if (this.startsBy(this.found, main, sub) && !this.startsBy(this.found + 1, main, sub)) return this.found;
     let low = 0;
     let high = this.mains.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.mains[middle]! <= main) low = middle + 1;
+      if (this.startsBy(middle, main, sub)) low = middle + 1;
       else high = middle;
     }
-    let position = low - 1;
+    this.found = Math.max(low - 1, 0);
+    return low - 1;
+  }
+
+  /** True if there is a block at `position` that starts at or below a revision. */
+  private startsBy(position: number, main: Revision, sub: number): boolean {
+    if (position >= this.mains.length) return false;
+    const first = this.mains[position]!;
     // A large transaction fills several blocks.
-    while (position >= 0 && this.mains[position] === main && this.blocks[position]!.sub > sub) position--;
-    return position;
+    return first < main || (first === main && this.blocks[position]!.sub <= sub);
   }
 
   /** The block that would hold a revision. */

@@ -50,6 +50,9 @@ export function pairCount(directory: PairDirectory): number {
   return directory.length / entryBytes;
 }
 
+/** Where the last pair was found. A range mostly asks for the next one, so the search begins there. */
+let found = 0;
+
 /** `firstMain` is that of the block. Undefined if the block does not have the revision. */
 export function findPair(
   directory: PairDirectory,
@@ -61,13 +64,13 @@ export function findPair(
   const count = pairCount(directory);
   let low = 0;
   let high = count - 1;
-  while (low <= high) {
-    const position = (low + high) >>> 1;
+  for (let position = found < high ? found + 1 : 0; low <= high; position = (low + high) >>> 1) {
     const at = position * entryBytes;
     const order = numberAt(directory, at) - distance || numberAt(directory, at + 4) - sub;
     if (order < 0) low = position + 1;
     else if (order > 0) high = position - 1;
     else {
+      found = position;
       const offset =
         position === 0 ? blockHeaderBytes + count * directoryEntryBytes : numberAt(directory, at - 8);
       const sizeBytes = numberAt(directory, at + 8) - offset;

@@ -148,7 +148,7 @@ export class PendingUnits {
 
   /** A copy of the value of a pending revision. */
   read(main: Revision, sub: number): Uint8Array | undefined {
-    const position = this.revisions.find(main, sub);
+    const position = this.hasAllFrom(main) ? this.revisions.find(main, sub) : -1;
     return position < 0 ? undefined : this.revisions.valueAt(position);
   }
 

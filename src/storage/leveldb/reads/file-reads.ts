@@ -72,7 +72,7 @@ export class FileReads {
 class ReaderThread {
   /** True from a message to the next answer. */
   isBusy = false;
-  private readonly memory = new Uint8Array(new SharedArrayBuffer(limits.readsAtOnceMax * slotBytes));
+  private readonly memory = Buffer.from(new SharedArrayBuffer(limits.readsAtOnceMax * slotBytes));
   /** Offsets in `memory`. There are none unless the thread runs. */
   private free: number[] = [];
   private readonly reading = new Map<number, { readonly wanted: Read; readonly hasPoolThread: boolean }>();
@@ -139,7 +139,8 @@ class ReaderThread {
       // A read that has failed fails there again, with its error.
       if (bytes < 0) readInPool(wanted);
       else {
-        wanted.target.set(this.memory.subarray(at, at + bytes));
+        // `set` would copy shared memory word by word.
+        this.memory.copy(wanted.target, 0, at, at + bytes);
         wanted.done(null, bytes);
       }
     }

@@ -15,9 +15,10 @@ interface FileRun<Part> {
   sizeBytes: number;
 }
 
-/** Returns the runs in disk order, and the size of their buffer. Gaps take at most as much of it as the parts. */
+/** Returns the runs in disk order, and the size of their buffer. Gaps take at most as much of it as the parts. Parts are joined up to `runBytesMax`. */
 export function fileRuns<Part extends FilePart>(
   parts: readonly Part[],
+  runBytesMax = Number.POSITIVE_INFINITY,
 ): { readonly runs: readonly FileRun<Part>[]; readonly bytes: number } {
   const sorted = [...parts].sort(
     ({ location: a }, { location: b }) => a.file - b.file || a.offset - b.offset,
@@ -29,7 +30,8 @@ export function fileRuns<Part extends FilePart>(
     const last = runs.at(-1);
     const gap =
       last?.location.file === location.file ? location.offset - last.location.offset - last.sizeBytes : -1;
-    if (last === undefined || gap < 0 || gap > Math.min(sizeBytes, limits.readGapBytesMax)) {
+    const isClose = gap >= 0 && gap <= Math.min(sizeBytes, limits.readGapBytesMax);
+    if (last === undefined || !isClose || last.sizeBytes + gap + sizeBytes > runBytesMax) {
       runs.push({ location, start: bytes, parts: [part], sizeBytes });
       bytes += sizeBytes;
     } else {

@@ -2,18 +2,17 @@
  * Reads values in the thread pool (`Fetch` in core/mvcc/contract.ts). A long pair costs one read of its own size, and is verified by the
  * checksum in its head. Short pairs are read with their block.
  *
- * What is read goes into the cache, except for a scan of a store that is larger than the cache. A scan reads its pairs in disk order into
- * one pooled buffer, and caches blocks only in free space. All scans share a bounded amount of memory. Without it, a scan reads a few
- * values at a time through the cache. One that rests for long loses its memory, and fetches again.
+ * What is read goes into the cache (cache-reads.ts), except for a scan, which reads in disk order into one pooled buffer. In a store that is
+ * larger than the cache, it reads its pairs that way, and caches blocks only in free space. In a smaller store, it reads whole blocks that
+ * way once it has cached `cachedFetchesMax` full fetches, unless its pairs are scattered. All scans share a bounded amount of memory. Without it,
+ * a scan reads a few values at a time through the cache. One that rests for long loses its memory, and fetches again.
  *
  * Any number of requests may fetch at once, so theirs share limits.fetchedValuesMax. Beyond it, each takes one value at a time.
  */
 import type { Revision } from "../../../base/brand.js";
-import { allocateBytes } from "../../../base/bytes.js";
 import { limits } from "../../../base/limits.js";
 import type { Fetch, FetchPurpose, RevisionId } from "../../../core/mvcc/contract.js";
 import type { MemoryPort } from "../../../memory/port.js";
-import { cachedPair } from "../blocks/block-cache.js";
 import { blockHeaderBytes, directoryEntryBytes } from "../blocks/block-codec.js";
 import type { BlockFiles } from "../blocks/block-files.js";
 import type { IndexedBlock } from "../blocks/block-index.js";
@@ -25,8 +24,8 @@ import {
   pairToRead,
   valueIn,
 } from "../blocks/block-table.js";
-import type { PairExtent } from "../blocks/pair-directory.js";
-import type { BlockLocation } from "../keys.js";
+import { type PairExtent, pairCount } from "../blocks/pair-directory.js";
+import { type CacheRead, CacheReads } from "./cache-reads.js";
 import type { FilePart } from "./file-runs.js";
 
 interface WantedValue extends RevisionId {
@@ -42,10 +41,7 @@ interface WantedPair extends FilePart {
   readonly extent: PairExtent;
 }
 
-/** A read of one pair, or without `extent` of its whole block. */
-interface CacheRead {
-  readonly indexed: IndexedBlock;
-  readonly extent: PairExtent | undefined;
+interface WantedRead extends CacheRead {
   readonly served: readonly WantedValue[];
 }
 
@@ -60,15 +56,18 @@ export class Fetches {
   readonly scans = new Map<ValueFetch, boolean>();
   /** Values of the fetches that are reading. */
   valuesUnderWay = 0;
-  /** Reads into the cache that are under way: of a whole block, or of the pair at a place in the files. */
-  private readonly reading = new Map<IndexedBlock | number, Promise<void>>();
+  readonly toCache: CacheReads;
+  /** Blocks that were fetched as history since the last `dropUnused`. */
+  private readonly replayed = new Set<IndexedBlock>();
 
   constructor(
     readonly blocks: BlockTable,
     readonly files: BlockFiles,
     readonly memory: MemoryPort,
     readonly isPending: (main: Revision, sub: number) => boolean,
-  ) {}
+  ) {
+    this.toCache = new CacheReads(blocks, files, memory.pool);
+  }
 
   /** A range needs two fetches, however small the cache is. */
   get hasRoomForScan(): boolean {
@@ -101,40 +100,34 @@ export class Fetches {
       at < index.length && seen < 2 * this.memory.shares.fetchBytesMax && !fetch.isFull;
       at++
     ) {
+      if (index.at(at).cached === undefined) this.replayed.add(index.at(at));
       fetch.addBlock(index.at(at));
       seen += index.at(at).sizeBytes;
     }
     return fetch.isOver ? undefined : fetch;
   }
 
-  /** Reads a pair into the cache, or without `extent` the block. Joins a read of the same that is under way. */
-  cache(indexed: IndexedBlock, extent: PairExtent | undefined): Promise<void> {
-    const name = extent === undefined ? indexed : placeOf(locationOf(indexed, extent));
-    return this.reading.getOrInsertComputed(name, () =>
-      this.readToCache(indexed, extent).finally(() => this.reading.delete(name)),
-    );
+  /** See `RevisionHistory.evictHistory`. */
+  evictHistory(beforeMain: Revision): void {
+    const { index, cache } = this.blocks;
+    for (let at = index.floor(beforeMain, 0) - 1; at >= 0 && this.replayed.delete(index.at(at)); at--)
+      cache.remove(index.at(at));
   }
 
   /** Takes the memory from scans that were not used since the last call. */
   dropUnused(): void {
+    this.replayed.clear();
     for (const [scan, wasUsed] of this.scans) {
       if (wasUsed || !scan.isOver) this.scans.set(scan, false);
       else scan.release();
     }
   }
-
-  private async readToCache(indexed: IndexedBlock, extent: PairExtent | undefined): Promise<void> {
-    const { blocks, files } = this;
-    if (extent === undefined) return blocks.keep(indexed, await blocks.loadFromDisk(indexed));
-    const pair = await files.read(locationOf(indexed, extent), allocateBytes(extent.sizeBytes));
-    if (isIntact(pair, extent)) blocks.keepPair(indexed, extent, pair);
-  }
 }
 
-/** The same only for files whose numbers are millions apart. A fetch that joins the wrong read costs time, and changes no result. */
-function placeOf({ file, offset }: BlockLocation): number {
-  return offset * 2 ** 21 + (file % 2 ** 21);
-}
+/** One scan caches at most 32 MiB. New memory costs page faults, and V8 marks the whole heap after each 64 MB of it. */
+const cachedFetchesMax = 16;
+/** A scan whose pairs are a smaller part of their blocks would read each block many times, so it caches them. */
+const passingPartMin = 1 / 4;
 
 /** A flush or a compaction may replace a block while it is read. Then the new one is read. */
 const attemptsMax = 3;
@@ -146,6 +139,8 @@ export class ValueFetch implements Fetch {
   private counted: Set<IndexedBlock> | undefined;
   private state: "open" | "reading" | "over" = "open";
   private isScan = false;
+  /** What its scan has fetched before. */
+  private earlierBytes = 0;
   private isReleased = false;
   private readonly listeners: (() => void)[] = [];
   private buffer: Uint8Array | undefined;
@@ -186,7 +181,8 @@ export class ValueFetch implements Fetch {
     this.count(indexed);
   }
 
-  bypassCache(): void {
+  bypassCache(earlierBytes: number): void {
+    this.earlierBytes = earlierBytes;
     this.isScan = true;
   }
 
@@ -198,14 +194,13 @@ export class ValueFetch implements Fetch {
     this.listeners.push(listener);
     if (this.state !== "open") return;
     this.state = "reading";
-    const keepsValues = this.isScan && !this.fitsInCache && this.shared.hasRoomForScan;
     const { length } = this.wanted;
     this.shared.valuesUnderWay += length;
-    void (keepsValues ? this.readForScan() : this.readToCache()).then(() => {
+    void this.read().then(() => {
       this.state = "over";
       this.shared.valuesUnderWay -= length;
       // The owner may wait long for its next step.
-      if (this.isReleased || !keepsValues) this.release();
+      if (this.isReleased || !this.shared.scans.has(this)) this.release();
       for (const waiting of this.listeners.splice(0)) waiting();
     });
   }
@@ -247,7 +242,8 @@ export class ValueFetch implements Fetch {
 
   private count(indexed: IndexedBlock): void {
     this.counted ??= new Set();
-    if (!this.counted.has(indexed)) this.bytes += indexed.sizeBytes;
+    if (this.counted.has(indexed)) return;
+    this.bytes += indexed.sizeBytes;
     this.counted.add(indexed);
   }
 
@@ -261,6 +257,7 @@ export class ValueFetch implements Fetch {
       else whole.set(indexed, [wanted]);
     }
     const pairs: WantedPair[] = [];
+    if (blockPartMin === 0) return { pairs, whole };
     for (const [indexed, served] of whole) {
       const own = pairsOf(indexed, served);
       const bytes = own.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
@@ -271,22 +268,28 @@ export class ValueFetch implements Fetch {
     return { pairs, whole };
   }
 
+  private read(): Promise<void> {
+    if (!this.isScan || !this.shared.hasRoomForScan) return this.readToCache();
+    if (!this.fitsInCache) return this.readForScan();
+    if (this.earlierBytes < cachedFetchesMax * this.shared.memory.shares.fetchBytesMax)
+      return this.readToCache();
+    const { whole } = this.plan(this.wanted, 0);
+    return isDense(whole) ? this.readBlocksForScan(whole).catch(() => {}) : this.readToCache();
+  }
+
   private async readToCache(): Promise<void> {
     const { shared } = this;
     let { wanted } = this;
     for (let attempt = 0; attempt < attemptsMax && wanted.length > 0; attempt++) {
       const reads = this.readsOf(wanted);
       const isUrgent = this.purpose !== "client" || (reads.length === 1 && !this.isScan);
-      await shared.files.reads.run(reads, { isUrgent }, ({ indexed, extent }) => {
-        const cached = indexed.cached ?? (extent && cachedPair(indexed, extent.main, extent.sub));
-        return cached !== undefined || this.isReleased ? undefined : shared.cache(indexed, extent);
-      });
+      await shared.toCache.run(reads, { isUrgent }, () => !this.isReleased);
       wanted = [];
       for (const { indexed, served } of reads) if (!shared.blocks.index.has(indexed)) wanted.push(...served);
     }
   }
 
-  private readsOf(wanted: readonly WantedValue[]): readonly CacheRead[] {
+  private readsOf(wanted: readonly WantedValue[]): readonly WantedRead[] {
     // Most fetches are for one value, and a plan would cost as much as its read.
     if (wanted.length === 1 && !this.isScan) {
       const { main, sub, needsBlock } = wanted[0]!;
@@ -319,6 +322,31 @@ export class ValueFetch implements Fetch {
       if (isIntact(pair, extent)) wanted.value = pair;
     await readingBlocks;
   }
+
+  private async readBlocksForScan(whole: Plan["whole"]): Promise<void> {
+    const { blocks, files, scans, memory } = this.shared;
+    scans.set(this, true);
+    const parts = [...whole].map(([indexed, served]) => {
+      return { indexed, served, location: indexed.location!, sizeBytes: indexed.sizeBytes };
+    });
+    const { buffer, values } = await files.readParts(parts, (bytes) => memory.pool.take(bytes));
+    this.buffer = buffer;
+    for (const [{ indexed, served }, bytes] of values) {
+      const block = blocks.verified(bytes, indexed);
+      for (const wanted of served) wanted.value = valueIn(block, wanted.main, wanted.sub);
+    }
+  }
+}
+
+/** True if a good part of these blocks is wanted. Only blocks with a directory say how many pairs they have, and they lie in files. */
+function isDense(whole: Plan["whole"]): boolean {
+  let [wanted, all] = [0, 0];
+  for (const [{ directory }, served] of whole) {
+    if (directory === undefined) return false;
+    wanted += served.length;
+    all += pairCount(directory);
+  }
+  return wanted >= all * passingPartMin;
 }
 
 /** The wanted revisions of a block that can be read without it. */
