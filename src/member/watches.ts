@@ -21,6 +21,7 @@ export function openWatchHub(
       readable: keeper.readable,
       eventBytesMax,
       shares: memory.shares,
+      pool: memory.pool,
     }),
     wake: () => {
       if (isScheduled) return;

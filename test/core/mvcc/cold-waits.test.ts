@@ -45,7 +45,14 @@ async function coldStore(more: (store: StoreAtOnce) => void = () => {}) {
 
 function hubOn(store: StoreAtOnce, history: WatchSource["history"], wake = () => {}): WatchHub {
   const { shares } = testMemory;
-  const source = () => ({ store, history, readable: true, shares, eventBytesMax: Number.POSITIVE_INFINITY });
+  const source = () => ({
+    store,
+    history,
+    readable: true,
+    shares,
+    pool: testMemory.pool,
+    eventBytesMax: Number.POSITIVE_INFINITY,
+  });
   return new WatchHub({ source, wake });
 }
 

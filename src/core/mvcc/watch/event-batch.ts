@@ -7,8 +7,10 @@
  */
 import { assert } from "../../../base/assert.js";
 import type { Revision } from "../../../base/brand.js";
+import { limits } from "../../../base/limits.js";
 import { PartWriter } from "../../../base/protobuf/part-writer.js";
 import { varintSize } from "../../../base/protobuf/protowire.js";
+import type { BufferPool } from "../../../memory/port.js";
 import { WatchOption } from "./watch-options.js";
 
 export interface WatchedWrite {
@@ -35,9 +37,13 @@ export class EncodedEvents {
   readonly parts: readonly Uint8Array[];
   readonly bytes: number;
 
-  constructor(private readonly events: readonly Event[]) {
+  /** With `pool`, the parts may be sent only once, because the transport gives their memory back. */
+  constructor(
+    private readonly events: readonly Event[],
+    pool?: BufferPool,
+  ) {
     this.bytes = events.reduce((sum, event) => sum + eventBytes(event), 0);
-    this.parts = encode(events, this.bytes);
+    this.parts = encode(events, this.bytes, pool);
   }
 
   get count(): number {
@@ -75,6 +81,8 @@ export class EventBatch {
     private readonly writes: readonly WatchedWrite[],
     /** The pairs before the writes; undefined if there was none, or if it is compacted. */
     private readonly previous: ReadonlyMap<WatchedWrite, Uint8Array | undefined>,
+    /** Given for a group of one watch. Its events are shared with nobody, so their memory can be used again. */
+    private readonly pool: BufferPool | undefined,
   ) {
     const first = writes[0];
     assert(first !== undefined, "a batch of events is not empty");
@@ -99,8 +107,8 @@ export class EventBatch {
       const previous = (options & WatchOption.PrevKv) === 0 ? undefined : this.previous.get(write);
       events.push({ kind: write.kind, pair: write.keyValue, previous });
     }
-    const encoded = events.length === 0 ? undefined : new EncodedEvents(events);
-    this.encoded.set(memoKey, encoded);
+    const encoded = events.length === 0 ? undefined : new EncodedEvents(events, this.pool);
+    if (this.pool === undefined) this.encoded.set(memoKey, encoded);
     return encoded;
   }
 }
@@ -109,19 +117,27 @@ export function isFiltered(write: WatchedWrite, options: number): boolean {
   return (options & (write.kind === "put" ? WatchOption.NoPut : WatchOption.NoDelete)) !== 0;
 }
 
-function encode(events: readonly Event[], bytes: number): readonly Uint8Array[] {
-  const writer = new PartWriter(Math.min(bytes, encodeHintBytesMax));
+function encode(events: readonly Event[], bytes: number, pool?: BufferPool): readonly Uint8Array[] {
+  let copiedBytes = bytes;
+  for (const { pair, previous } of events) copiedBytes -= separateBytes(pair) + separateBytes(previous);
+  const memory = pool?.forWriter(copiedBytes) ?? copiedBytes;
+  const writer = new PartWriter(memory);
   for (const event of events) {
     writer.small.varint(eventsField * 8 + 2).varint(eventSize(event));
     if (event.kind === "delete") writer.small.varint(8).varint(1);
     writer.bytesField(pairField, event.pair);
     if (event.previous !== undefined) writer.bytesField(previousField, event.previous);
   }
-  return writer.finish();
+  const parts = writer.finish();
+  if (typeof memory !== "number")
+    pool!.lend(memory, parts.findLast(({ buffer }) => buffer === memory.buffer)!);
+  return parts;
 }
 
-/** Large pairs are not copied into this memory, so a larger hint would waste it. */
-const encodeHintBytesMax = 64 * 1024;
+/** A large pair is not copied. */
+function separateBytes(pair: Uint8Array | undefined): number {
+  return pair === undefined || pair.length < limits.separatePartBytesMin ? 0 : pair.length;
+}
 
 /** Size of an event as a field of a response. */
 export function eventBytes(event: Event): number {

@@ -2,7 +2,7 @@
 
 import type { Revision } from "../../../base/brand.js";
 import { limits } from "../../../base/limits.js";
-import type { MemoryShares } from "../../../memory/port.js";
+import type { BufferPool, MemoryShares } from "../../../memory/port.js";
 import type { RevisionHistory, RevisionId, RevisionRecord } from "../contract.js";
 import { storedKey } from "../key-value.js";
 import type { MvccStore } from "../store.js";
@@ -19,6 +19,7 @@ export interface WatchSource {
   /** Memory that the events of one revision may take. The largest of them are read again while they are sent (long-events.ts). */
   readonly eventBytesMax: number;
   readonly shares: Pick<MemoryShares, "fetchBytesMax">;
+  readonly pool: BufferPool;
   /** The source as it is at a later time. */
   readonly later: () => WatchSource;
 }
@@ -79,7 +80,7 @@ export function readSlice(
   const long = [...events.oversized].map(
     (group) => [group, new LongBatch(source.later, group, { main: from, writes: records })] as const,
   );
-  return { batches: [...events.batches(), ...long], to: long.length > 0 ? from : to };
+  return { batches: [...events.batches(source.pool), ...long], to: long.length > 0 ? from : to };
 }
 
 /** Heap of an event, of the pair before it, and of its place in the list of one group. */
@@ -147,8 +148,11 @@ class SliceEvents {
     if (busiest.length > 0) this.drop(busiest);
   }
 
-  batches(): HistorySlice["batches"] {
-    return [...this.writes].map(([group, writes]) => [group, new EventBatch(writes, this.previous)]);
+  batches(pool: BufferPool): HistorySlice["batches"] {
+    return [...this.writes].map(([group, writes]) => [
+      group,
+      new EventBatch(writes, this.previous, group.watches.length === 1 ? pool : undefined),
+    ]);
   }
 
   private drop(dropped: readonly WatchGroup[]): void {

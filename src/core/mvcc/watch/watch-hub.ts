@@ -172,8 +172,8 @@ export class WatchHub implements StreamHub {
   }
 
   private readonly source = (): WatchSource => {
-    const { store, history, readable, eventBytesMax, shares } = this.deps.source();
-    return { store, history, readable, eventBytesMax, shares, later: this.source };
+    const { store, history, readable, eventBytesMax, shares, pool } = this.deps.source();
+    return { store, history, readable, eventBytesMax, shares, pool, later: this.source };
   };
 
   private get hasWork(): boolean {

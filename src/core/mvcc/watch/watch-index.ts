@@ -65,7 +65,8 @@ export class WatchIndex implements PreviousWatches {
 
   /** Visits each group that watches `key` once. */
   visit(key: string, visit: (group: WatchGroup) => void): void {
-    const group = this.keys.get(key);
+    // V8 internalises a string even to look it up in an empty map, which costs more than all the rest.
+    const group = this.keys.size === 0 ? undefined : this.keys.get(key);
     if (group !== undefined) visit(group);
     this.ranges.containing(key, visit);
   }

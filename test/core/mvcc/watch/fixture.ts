@@ -163,6 +163,7 @@ export class WatchBench {
         history: this.log,
         readable: this.readable,
         shares: testMemory.shares,
+        pool: testMemory.pool,
         eventBytesMax: this.eventBytesMax,
       }),
       wake: () => {

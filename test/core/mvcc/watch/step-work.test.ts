@@ -30,7 +30,15 @@ test("the fetch for a large revision looks up the previous pairs of one step", (
   const index = new WatchIndex();
   index.add(new Watch(0, bench.client().stream, "k", "l", WatchOption.PrevKv, revision, revision));
   const { shares } = testMemory;
-  const source = { store, history, shares, readable: true, eventBytesMax: 0, later: () => expect.fail() };
+  const source = {
+    store,
+    history,
+    shares,
+    pool: testMemory.pool,
+    readable: true,
+    eventBytesMax: 0,
+    later: () => expect.fail(),
+  };
   const lookups = vi.spyOn(store.index, "get");
   expect(new SliceFetcher(index, () => {}).isFetched(source, revision)).toBe(true);
   expect(lookups).toHaveBeenCalledTimes(stepWrites);
