@@ -11,8 +11,9 @@ import { limits } from "./limits.js";
 
 interface NativeBytes extends Uint8Array {
   latin1Slice(start: number, end: number): string;
+  base64Slice(start: number, end: number): string;
   latin1Write(text: string, offset: number, length: number): number;
-  toString(encoding?: "utf8" | "base64"): string;
+  toString(encoding?: "utf8"): string;
 }
 interface NativeBuffers {
   readonly prototype: NativeBytes;
@@ -26,7 +27,7 @@ interface NativeBuffers {
 
 const native = (globalThis as unknown as { Buffer: NativeBuffers }).Buffer;
 /** They work on any Uint8Array. */
-const { latin1Slice, latin1Write } = native.prototype;
+const { base64Slice, latin1Slice, latin1Write } = native.prototype;
 
 export const emptyBytes: Uint8Array = new Uint8Array(0);
 
@@ -97,7 +98,11 @@ export function base64Bytes(text: string): Uint8Array {
 }
 
 export function base64Text(bytes: Uint8Array): string {
-  return native.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("base64");
+  return base64OfPart(bytes, 0, bytes.length);
+}
+
+export function base64OfPart(bytes: Uint8Array, start: number, end: number): string {
+  return base64Slice.call(bytes, start, end);
 }
 
 /** The concatenation of all parts, in a new buffer. */

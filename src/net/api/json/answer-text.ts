@@ -7,7 +7,7 @@
  */
 import { type DescEnum, type DescField, type DescMessage, ScalarType } from "@bufbuild/protobuf";
 import type { Wait } from "../../../base/async/steps.js";
-import { base64Text, bytesToLatin1 } from "../../../base/bytes.js";
+import { bytesToLatin1 } from "../../../base/bytes.js";
 import { oncePerObject } from "../../../base/collections/once-per-object.js";
 import { limits } from "../../../base/limits.js";
 import type { LongMessage } from "../../../base/protobuf/long-message.js";
@@ -23,6 +23,8 @@ const base64StepBytes = 12_000;
 interface Field {
   /** `"name":` */
   readonly name: string;
+  /** `,"name":` */
+  readonly laterName: string;
   readonly isList: boolean;
   /** Undefined for other fields than messages. */
   readonly message: DescMessage | undefined;
@@ -154,7 +156,7 @@ export class AnswerText implements LongText {
       return;
     }
     if (level.list !== undefined) this.text += "]";
-    this.text += level.isEmpty ? field.name : `,${field.name}`;
+    this.text += level.isEmpty ? field.name : field.laterName;
     if (field.isList) this.text += "[";
     level.list = field.isList ? field : undefined;
     level.isEmpty = false;
@@ -169,7 +171,7 @@ export class AnswerText implements LongText {
 
   private base64(): void {
     const bytes = Math.min(this.valueBytes, base64StepBytes);
-    this.text += base64Text(this.reader.bytes(bytes));
+    this.text += this.reader.base64(bytes);
     this.valueBytes -= bytes;
     if (this.valueBytes === 0) this.text += '"';
   }
@@ -182,6 +184,7 @@ const fieldsOf = oncePerObject(
 function compiled(field: DescField): Field {
   return {
     name: `"${field.name}":`,
+    laterName: `,"${field.name}":`,
     isList: field.fieldKind === "list",
     message: field.message,
     isBytes: field.scalar === ScalarType.BYTES,

@@ -1,7 +1,13 @@
 /** Reads an encoded message that lies in several parts. The memory of a part is free when the next part begins. */
 import { assert } from "../../../base/assert.js";
 import type { Wait } from "../../../base/async/steps.js";
-import { allocatePooledBytes, emptyBytes, partsBytes } from "../../../base/bytes.js";
+import {
+  allocatePooledBytes,
+  base64OfPart,
+  base64Text,
+  emptyBytes,
+  partsBytes,
+} from "../../../base/bytes.js";
 import { LongMessage } from "../../../base/protobuf/long-message.js";
 import { wireBytes, wireFixed64, wireVarint } from "../../../base/protobuf/protowire.js";
 import type { BufferPool } from "../../../memory/port.js";
@@ -64,6 +70,15 @@ export class PartReader {
       done += next.length;
     }
     return found;
+  }
+
+  /** The next bytes in base64. A view of a key would cost more than its text. */
+  base64(count: number): string {
+    const { part, offset } = this;
+    if (offset + count > part.length) return base64Text(this.bytes(count));
+    this.offset += count;
+    this.at += count;
+    return base64OfPart(part, offset, offset + count);
   }
 
   /** Passes over the value of a field. */

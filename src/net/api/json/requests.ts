@@ -81,12 +81,15 @@ export class RequestBody {
   /** Yields the texts of the requests that end in this chunk. Anything else is yielded too, as the reader has its error. */
   *take(chunk: Buffer): Generator<string> {
     let from = 0;
+    // Most of a body is base64, which native code passes over faster.
+    const hasEscapes = chunk.includes(backslash);
     for (let at = 0; at < chunk.length; at++) {
       const byte = chunk[at]!;
       if (this.isEscaped) this.isEscaped = false;
       else if (this.isInString) {
         if (byte === quote) this.isInString = false;
         else if (byte === backslash) this.isEscaped = true;
+        else if (!hasEscapes) at = beforeQuote(chunk, at);
       } else if (this.depth === 0 && blanks.has(byte)) from = at + 1;
       else if (this.depth === 0 && byte !== openBrace) {
         yield textOf(chunk.subarray(at));
@@ -118,6 +121,12 @@ export class RequestBody {
     }
     if (bytes.length > 0) this.held.push(bytes);
   }
+}
+
+/** The position before the next quote, or the last one of the chunk. */
+function beforeQuote(chunk: Buffer, from: number): number {
+  const at = chunk.indexOf(quote, from);
+  return (at < 0 ? chunk.length : at) - 1;
 }
 
 function textOf(bytes: Buffer): string {
