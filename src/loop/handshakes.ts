@@ -28,6 +28,8 @@ export class Handshakes {
   /** Open connections that have passed the queue, oldest first, each with the time in which it was the next one. */
   private readonly passed = new Set<{ readonly fromMs: number; readonly toMs: number }>();
   private passedMs = 0;
+  /** The end of the gap after the last handshake. Only the next one waits for it, so a single one costs no turns. */
+  private gapEndMs = 0;
   private isPacing = false;
   /** The time since which each turn has accepted a connection. Only a turn without one shows that none waits in the kernel. */
   private acceptingSinceMs: number | undefined;
@@ -78,7 +80,9 @@ export class Handshakes {
   private async pace(): Promise<void> {
     const { queue, source, passed } = this;
     this.isPacing = true;
-    for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
+    while (this.waiting.size > 0) {
+      if (source.nowMs() < this.gapEndMs) await this.serveOthers();
+      const next = queue.shift()!;
       this.waiting.delete(next);
       const asNext = { fromMs: Math.max(this.passedMs, next.sinceMs), toMs: source.nowMs() };
       if (!next.begin(() => passed.delete(asNext))) continue;
@@ -86,17 +90,17 @@ export class Handshakes {
       passed.add(asNext);
       // A new TLSSocket defers the bytes that have already arrived.
       await source.settled();
-      await this.serveOthers(source.nowMs() - asNext.toMs);
+      this.gapEndMs = 2 * source.nowMs() - asNext.toMs;
     }
     this.isPacing = false;
   }
 
-  private async serveOthers(forMs: number): Promise<void> {
+  private async serveOthers(): Promise<void> {
     const { source } = this;
-    const untilMs = source.nowMs() + forMs;
     for (let turns = 0; turns < loopFigures.handshakeGapTurnsMax; turns++) {
       await source.nextTurn();
-      if (source.nowMs() >= untilMs) return;
+      if (source.nowMs() >= this.gapEndMs) break;
     }
+    this.gapEndMs = 0;
   }
 }

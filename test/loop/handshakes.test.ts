@@ -46,6 +46,16 @@ test.each([
   },
 );
 
+test("a handshake that arrives within the gap waits for its end, and a later one begins at once", async () => {
+  const { arrive } = busyServer(3);
+  const first = await arrive(10);
+  await nextTurn();
+  expect((await arrive(10)) - first).toBe(4);
+  for (let turn = 0; turn < 5; turn++) await nextTurn();
+  const [late, next] = await Promise.all([arrive(0), arrive(0)]);
+  expect(next).toBe(late);
+});
+
 test.each([
   [4, 2_000],
   [3, 2_000],
