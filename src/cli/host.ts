@@ -2,6 +2,7 @@
 
 import type { SrvRecord } from "node:dns";
 import type { StandardInput } from "./standard-input.js";
+import type { Chunk } from "./standard-output.js";
 
 export type ProgramName = "quorate" | "etcdctl" | "etcdutl";
 
@@ -10,6 +11,10 @@ export interface CliHost {
   readonly program: ProgramName;
   readonly environment: Readonly<Record<string, string | undefined>>;
   out(text: string | Uint8Array): void;
+  /** Works like `out` for long output that is formatted as the reader takes it. A chunk may be overwritten when the next is taken. */
+  outChunks(chunks: Iterable<Chunk>): void;
+  /** Resolves when the reader has taken all output so far. A command that prints in a loop awaits it, which bounds its memory. */
+  drained(): Promise<void>;
   /**
    * Works like `out` for unbounded output, and resolves when the reader has taken it. Nothing is escaped. If the reader has closed the pipe, the
    * process exits with `ExitCode.ClosedOutput`.

@@ -15,6 +15,7 @@ import { shownCommand } from "./find-command.js";
 import type { CliHost, ProgramName, TerminalScreen } from "./host.js";
 import { runCli } from "./run.js";
 import { StandardInput } from "./standard-input.js";
+import { StandardOutput } from "./standard-output.js";
 
 const programs: readonly ProgramName[] = ["quorate", "etcdctl", "etcdutl"];
 
@@ -24,14 +25,18 @@ const unfinishedExitCode = 13;
 /** A reader that closes the pipe early (`| head`) is not an error, unless the command has not done its job then. */
 let closedOutputCode: ExitCode = ExitCode.Success;
 
+const output = new StandardOutput(process.stdout);
+
 const host: CliHost = {
   program: programs.find((name) => name === process.env.QUORATE_ARGV0) ?? "quorate",
   environment: exactEnvironment(process.env),
-  out: (text) => void process.stdout.write(text),
+  out: (text) => output.write(text),
+  outChunks: (chunks) => output.writeChunks(chunks),
+  drained: () => output.drained(),
   outAndWait(text) {
     closedOutputCode = ExitCode.ClosedOutput;
-    // After an error, the listener in `main` ends the process.
-    return new Promise((resolve) => process.stdout.write(text, (error) => error || resolve()));
+    output.write(text);
+    return output.drained();
   },
   error: (text) => void process.stderr.write(text),
   errorIsTerminal: process.stderr.isTTY === true,

@@ -10,6 +10,7 @@ import { CliExit, ExitCode, exitCodeOf, failureText } from "./failure.js";
 import { allFlags, type CommandPath, findCommand, unknownCommandText } from "./find-command.js";
 import type { CliHost } from "./host.js";
 import type { Session } from "./session.js";
+import type { Chunk } from "./standard-output.js";
 
 export async function runCli(argv: readonly string[], host: CliHost): Promise<ExitCode> {
   if (argv[0]?.startsWith("__complete")) {
@@ -52,8 +53,10 @@ export async function runCli(argv: readonly string[], host: CliHost): Promise<Ex
 /** Text that a command prints cannot control the terminal. etcdctl's commands are exempt: scripts expect their raw bytes. */
 function withEscapedOutput(host: CliHost): CliHost {
   const escaped = (text: string): string => escapeControls(text, "\n\t");
-  const output: Pick<CliHost, "out" | "error"> = {
-    out: (text) => host.out(typeof text === "string" ? escaped(text) : text),
+  const escapedChunk = (chunk: Chunk): Chunk => (typeof chunk === "string" ? escaped(chunk) : chunk);
+  const output: Pick<CliHost, "out" | "outChunks" | "error"> = {
+    out: (text) => host.out(escapedChunk(text)),
+    outChunks: (chunks) => host.outChunks(Iterator.from(chunks).map(escapedChunk)),
     error: (text) => host.error(escaped(text)),
   };
   // A copy would call the getters of the host, and so open standard input.

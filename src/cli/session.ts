@@ -52,8 +52,7 @@ export async function openSession(
   const tls = await readTls(flags);
   const auth = await readAuth(flags, host);
   const { loadPrinter } = await import("./printers/printer.js");
-  const write = (text: string | Uint8Array): void => host.out(text);
-  const printer = await loadPrinter(flags.text("write-out"), flags.bool("hex"), write, host.screen?.columns);
+  const printer = await loadPrinter(flags.text("write-out"), flags.bool("hex"), host, host.screen?.columns);
   const { connect, TlsError } = await import("../client/index.js");
   const open = (options: ConnectOptions): QuorateClient => {
     try {

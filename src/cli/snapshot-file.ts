@@ -60,7 +60,7 @@ export async function printFromFile(
   path: string,
   read: (file: EtcdFile) => Printable,
 ): Promise<void> {
-  const printer = await loadPrinter(flags.text("write-out"), flags.bool("hex"), (text) => host.out(text));
+  const printer = await loadPrinter(flags.text("write-out"), flags.bool("hex"), host);
   const checked = (file: EtcdFile): Printable => {
     // Etcd's messages about the structure come first.
     const found = read(file);

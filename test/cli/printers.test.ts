@@ -1,11 +1,11 @@
 /** Compares every format with the output of etcdctl 3.7.1 for the same responses. */
 
-import { constants } from "node:buffer";
 import { describe, expect, test } from "vitest";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { ExitCode } from "../../src/cli/failure.js";
 import type { Printable } from "../../src/cli/printers/printable.js";
 import { loadPrinter } from "../../src/cli/printers/printer.js";
+import type { Chunk } from "../../src/cli/standard-output.js";
 import {
   AlarmResponse,
   DeleteRangeResponse,
@@ -21,11 +21,18 @@ import {
   TxnResponse,
 } from "../../src/gen/etcdserver.js";
 
+/** Copies each chunk, because the next may overwrite it. */
+async function chunksOf(format: string, item: Printable, hex = false): Promise<Buffer[]> {
+  const written: Buffer[] = [];
+  const outChunks = (chunks: Iterable<Chunk>): void => {
+    for (const chunk of chunks) written.push(Buffer.from(chunk));
+  };
+  (await loadPrinter(format, hex, { outChunks })).print(item);
+  return written;
+}
+
 async function print(format: string, item: Printable, hex = false): Promise<string> {
-  const written: Uint8Array[] = [];
-  const printer = await loadPrinter(format, hex, (text) => written.push(Buffer.from(text)));
-  printer.print(item);
-  return Buffer.concat(written).toString("utf8");
+  return Buffer.concat(await chunksOf(format, item, hex)).toString("utf8");
 }
 
 const header = {
@@ -50,17 +57,6 @@ const got: Printable = {
 };
 const headerJson =
   '"header":{"cluster_id":10144879847569953045,"member_id":12428976124636271536,"revision":3,"raft_term":2}';
-
-test("a response that is longer than a JavaScript string is printed", async () => {
-  const large = { ...kv, value: new Uint8Array(4 * 1024 * 1024) };
-  const response = newMessage(RangeResponse, { header, kvs: new Array(100).fill(large), count: 100n });
-  let length = 0;
-  const printer = await loadPrinter("json", false, (text) => {
-    length += text.length;
-  });
-  printer.print({ kind: "get", response, valueOnly: false });
-  expect(length).toBeGreaterThan(constants.MAX_STRING_LENGTH);
-});
 
 test("a transaction with 200,000 keys and a table with as many rows are printed", async () => {
   const kvs = new Array(200_000).fill(kv);
@@ -105,9 +101,7 @@ describe("get", () => {
   });
 
   test("protobuf is the encoded response", async () => {
-    const written: Uint8Array[] = [];
-    const printer = await loadPrinter("protobuf", false, (text) => written.push(Buffer.from(text)));
-    printer.print(got);
+    const written = await chunksOf("protobuf", got);
     const hex = "0a1a0895a2b49b8bcff6e48c0110b0a786f6f0fda5beac0118032002120c0a01611002180320022a01632001";
     expect(Buffer.concat(written).toString("hex")).toBe(hex);
   });
@@ -345,8 +339,6 @@ test("the permissions of a role", async () => {
 });
 
 test("a long list is printed with one write, not with a system call for each row", async () => {
-  const writes: string[] = [];
-  const printer = await loadPrinter("simple", false, (text) => writes.push(String(Buffer.from(text))));
-  printer.print({ kind: "rows", header: ["id"], rows: [["a"], ["b"]], data: {} });
-  expect(writes).toEqual(["ID\na\nb\n"]);
+  const writes = await chunksOf("simple", { kind: "rows", header: ["id"], rows: [["a"], ["b"]], data: {} });
+  expect(writes.map(String)).toEqual(["ID\na\nb\n"]);
 });

@@ -1,45 +1,43 @@
 /** `-w fields`: prints one `"Name" : value` per line. */
 
-import { hexId, quoteBytes, quoteText } from "../../base/go/format.js";
-import { AlarmType, PermissionType, type ResponseHeader } from "../../client/index.js";
+import { hexId, Quoter, quoteBytes, quoteText } from "../../base/go/format.js";
+import { AlarmType, PermissionType, type ResponseHeader, type WatchEvent } from "../../client/index.js";
 import type { KeyValue } from "../../gen/kv.js";
+import type { Chunk } from "../standard-output.js";
 import {
   answersOf,
   type EndpointHash,
   type EndpointHealth,
   type EndpointStatus,
+  type Parts,
   type Printable,
   type Render,
 } from "./printable.js";
 
-export const renderFields: Render = (item, hex) => linesOf(item, hex)?.join("");
-
-/** The lines to print for an item. A response begins with its header. */
-function linesOf(item: Printable, hex: boolean): string[] | undefined {
-  const own = ownLines(item, hex);
+export const renderFields: Render = (item, hex) => {
+  const own = ownParts(item, hex);
   if (own === undefined) return undefined;
-  if ("response" in item) return [...headerLines(item.response.header, hex), ...own];
-  return item.kind === "watch" ? [...headerLines(item.answer.header, hex), ...own] : own;
-}
+  if ("response" in item) return Iterator.concat(headerLines(item.response.header, hex), own);
+  return item.kind === "watch" ? Iterator.concat(headerLines(item.answer.header, hex), own) : own;
+};
 
-function ownLines(item: Printable, hex: boolean): string[] | undefined {
+/** What follows the header of a response. */
+function ownParts(item: Printable, hex: boolean): Parts | undefined {
   switch (item.kind) {
     case "get": {
       const { kvs, more, count } = item.response;
-      return [...kvs.flatMap((kv) => pairLines("", kv, hex)), field("More", more), field("Count", count)];
+      return Iterator.concat(pairParts("", kvs, hex), [field("More", more), field("Count", count)]);
     }
     case "put":
-      return pairLines("Prev", item.response.prevKv, hex);
+      return pairParts("Prev", [item.response.prevKv], hex);
     case "del": {
       const { deleted, prevKvs } = item.response;
-      return [field("Deleted", deleted), ...prevKvs.flatMap((kv) => pairLines("Prev", kv, hex))];
+      return Iterator.concat([field("Deleted", deleted)], pairParts("Prev", prevKvs, hex));
     }
     case "txn": {
-      const { succeeded, responses } = item.response;
-      return [
-        field("Succeeded", succeeded),
-        ...responses.flatMap(answersOf).flatMap((answer) => linesOf(answer, hex) ?? []),
-      ];
+      const answers = item.response.responses.flatMap(answersOf).values();
+      const parts = answers.flatMap((answer) => renderFields(answer, hex, Number.POSITIVE_INFINITY)!);
+      return Iterator.concat([field("Succeeded", item.response.succeeded)], parts);
     }
     case "memberList":
       return item.response.members.flatMap((member) => [
@@ -73,11 +71,7 @@ function ownLines(item: Printable, hex: boolean): string[] | undefined {
         "\n",
       ]);
     case "watch":
-      return item.answer.events.flatMap(({ type, kv, prevKv }) => [
-        field("Type", type.toUpperCase()),
-        ...pairLines("Prev", prevKv, hex),
-        ...pairLines("", kv, hex),
-      ]);
+      return eventParts(item.answer.events, hex);
     case "leaseGrant":
     case "leaseKeepAlive":
       return [field("ID", leaseText(item.response.ID, hex)), field("TTL", item.response.TTL)];
@@ -87,10 +81,13 @@ function ownLines(item: Printable, hex: boolean): string[] | undefined {
     case "leaseTimeToLive": {
       const { ID, TTL, grantedTTL, keys } = item.response;
       const own = [field("ID", leaseText(ID, hex)), field("TTL", TTL), field("GrantedTTL", grantedTTL)];
-      return [...own, ...keys.map((key) => field("Key", quoteBytes(key)))];
+      return Iterator.concat(
+        own,
+        keys.values().map((key) => field("Key", quoteBytes(key))),
+      );
     }
     case "leaseList":
-      return item.response.leases.map(({ ID }) => field("ID", leaseText(ID, hex)));
+      return item.response.leases.values().map(({ ID }) => field("ID", leaseText(ID, hex)));
     case "roleGet":
       return item.response.perm.flatMap(({ permType, key, rangeEnd }) => [
         // etcdctl prints two spaces here.
@@ -128,16 +125,30 @@ function headerLines(header: ResponseHeader | undefined, hex: boolean): string[]
   ];
 }
 
-function pairLines(prefix: "" | "Prev", kv: KeyValue | undefined, hex: boolean): string[] {
-  if (kv === undefined) return [];
-  return [
-    field(`${prefix}Key`, quoteBytes(kv.key)),
-    field(`${prefix}CreateRevision`, kv.createRevision),
-    field(`${prefix}ModRevision`, kv.modRevision),
-    field(`${prefix}Version`, kv.version),
-    field(`${prefix}Value`, quoteBytes(kv.value)),
-    field(`${prefix}Lease`, leaseText(kv.lease, hex)),
-  ];
+function* eventParts(events: readonly WatchEvent[], hex: boolean): Generator<Chunk> {
+  const quoter = new Quoter();
+  for (const { type, kv, prevKv } of events) {
+    yield field("Type", type.toUpperCase());
+    yield* pairParts("Prev", [prevKv], hex, quoter);
+    yield* pairParts("", [kv], hex, quoter);
+  }
+}
+
+function* pairParts(
+  prefix: "" | "Prev",
+  kvs: readonly (KeyValue | undefined)[],
+  hex: boolean,
+  quoter = new Quoter(),
+): Generator<Chunk> {
+  for (const kv of kvs) {
+    if (kv === undefined) continue;
+    yield `"${prefix}Key" : `;
+    yield quoter.quote(kv.key);
+    yield `\n"${prefix}CreateRevision" : ${kv.createRevision}\n"${prefix}ModRevision" : ${kv.modRevision}\n`;
+    yield `"${prefix}Version" : ${kv.version}\n"${prefix}Value" : `;
+    yield quoter.quote(kv.value);
+    yield `\n"${prefix}Lease" : ${leaseText(kv.lease, hex)}\n`;
+  }
 }
 
 function healthLines(item: EndpointHealth): string[] {

@@ -5,13 +5,11 @@
 
 import { hexId, jsonText } from "../../base/go/format.js";
 import type { Member, ResponseHeader, WatchEvent } from "../../client/index.js";
-import type { RangeResponse, ResponseOp, TxnResponse } from "../../gen/etcdserver.js";
+import type { ResponseOp, TxnResponse } from "../../gen/etcdserver.js";
 import type { Printable, Render, WatchAnswer } from "./printable.js";
 
 /** The JSON name, the property of our message and, for a nested message, its shape. */
 type Shape = readonly (readonly [name: string, property: string, shape: Shape | undefined])[];
-
-const pieceCharacters = 1_000_000;
 
 /** Makes a shape from the JSON names of the fields, in their order. */
 function shape(...fields: readonly (string | readonly [name: string, shape: Shape])[]): Shape {
@@ -41,10 +39,10 @@ const hashShape = shape(header, "hash", "compact_revision", "hash_revision");
 const alarmShape = shape(header, ["alarms", shape("memberID", "alarm")]);
 const permissionShape = shape("permType", "key", "range_end");
 
-export const renderJson: Render = (item, hex) => {
-  if (item.kind === "get") return rangeJson(item.response);
-  const text = jsonOf(item, hex);
-  return `${hex && withHexIds.has(item.kind) ? hexIds(text) : text}\n`;
+export const renderJson: Render = function* (item, hex) {
+  const parts = partsOf(item, hex);
+  yield* hex && withHexIds.has(item.kind) ? Iterator.from(parts).map(hexIds) : parts;
+  yield "\n";
 };
 
 /** Lists that have ids as hexadecimal text with --hex, like those of members. etcdctl ignores the flag here. */
@@ -63,28 +61,45 @@ function hexIds(json: string): string {
   );
 }
 
-/** Yields the JSON in chunks, because a string holds at most 512 MB and a store can be larger. */
-function* rangeJson(response: RangeResponse): Generator<string> {
-  if (response.kvs.length === 0) return yield `${message(response, rangeShape)}\n`;
-  let text = `{${[...fieldsOf(response, rangeShape.slice(0, 1)), '"kvs":['].join(",")}`;
-  for (const [at, kv] of response.kvs.entries()) {
-    if (at > 0) text += ",";
-    text += message(kv, kvShape);
-    if (text.length < pieceCharacters) continue;
-    yield text;
-    text = "";
+/** A part never ends between the name of a field and its number, because `hexIds` looks for both. */
+type JsonParts = readonly string[] | IteratorObject<string>;
+
+function partsOf(item: Printable, hex: boolean): JsonParts {
+  switch (item.kind) {
+    case "get":
+      return messageParts(item.response, rangeShape);
+    case "del":
+      return messageParts(item.response, deleteShape);
+    case "txn":
+      return txnParts(item.response);
+    case "watch":
+      return watchParts(item.answer);
+    case "leaseTimeToLive": {
+      const { header, ID, TTL, grantedTTL, keys } = item.response;
+      const own = [`"id":${ID}`, `"ttl":${TTL}`, `"granted-ttl":${grantedTTL}`];
+      return objectParts([
+        ...fieldsOf(header ?? {}, headerShape),
+        ...own,
+        listField("keys", keys, base64Text),
+      ]);
+    }
+    case "leaseList": {
+      const { header, leases } = item.response;
+      const own =
+        leases.length === 0 ? '"leases":[]' : listField("leases", leases, ({ ID }) => `{"id":${ID}}`);
+      return objectParts([...fieldsOf(header ?? {}, headerShape), own]);
+    }
+    default:
+      return [jsonOf(item, hex)];
   }
-  yield `${[`${text}]`, ...fieldsOf(response, rangeShape.slice(2))].join(",")}}\n`;
 }
 
-function jsonOf(item: Exclude<Printable, { readonly kind: "get" }>, hex: boolean): string {
+type LongKind = "get" | "del" | "txn" | "watch" | "leaseTimeToLive" | "leaseList";
+
+function jsonOf(item: Exclude<Printable, { readonly kind: LongKind }>, hex: boolean): string {
   switch (item.kind) {
     case "put":
       return message(item.response, putShape);
-    case "del":
-      return message(item.response, deleteShape);
-    case "txn":
-      return txnJson(item.response);
     case "memberAdd":
       return hex
         ? hexMembersJson(item.response, item.response.member)
@@ -123,8 +138,6 @@ function jsonOf(item: Exclude<Printable, { readonly kind: "get" }>, hex: boolean
       return message(item.response, shape(header, "version"));
     case "alarm":
       return message(item.response, alarmShape);
-    case "watch":
-      return watchJson(item.answer);
     case "authStatus":
       return message(item.response, shape(header, "enabled", "authRevision"));
     case "userList":
@@ -157,15 +170,6 @@ function jsonOf(item: Exclude<Printable, { readonly kind: "get" }>, hex: boolean
       const { header, ID, TTL } = item.response;
       return withHeaderFields(header, [`"ID":${ID}`, `"TTL":${TTL}`]);
     }
-    case "leaseTimeToLive": {
-      const { header, ID, TTL, grantedTTL, keys } = item.response;
-      const own = [`"id":${ID}`, `"ttl":${TTL}`, `"granted-ttl":${grantedTTL}`];
-      return withHeaderFields(header, [...own, `"keys":${list(keys, base64Text)}`]);
-    }
-    case "leaseList": {
-      const leases = item.response.leases.map(({ ID }) => `{"id":${ID}}`);
-      return withHeaderFields(item.response.header, [`"leases":[${leases.join(",")}]`]);
-    }
   }
 }
 
@@ -183,13 +187,48 @@ function withHeaderFields(header: ResponseHeader | undefined, own: readonly stri
 }
 
 function base64Text(bytes: Uint8Array): string {
-  return `"${Buffer.from(bytes).toString("base64")}"`;
+  return `"${bytes.toBase64()}"`;
 }
 
-function watchJson({ header, events, compactRevision, canceled, cancelReason }: WatchAnswer): string {
-  return object([
+/** Formats a field with a list that may be long. An empty list is null, as in `list`. */
+function* listField<Item>(
+  name: string,
+  items: readonly Item[],
+  render: (item: Item) => string | JsonParts,
+): Generator<string> {
+  let before = `"${name}":[`;
+  for (const item of items) {
+    yield* withPrefix(before, render(item));
+    before = ",";
+  }
+  yield items.length === 0 ? `"${name}":null` : "]";
+}
+
+function withPrefix(prefix: string, json: string | JsonParts): JsonParts {
+  return typeof json === "string" ? [prefix + json] : Iterator.concat([prefix], json);
+}
+
+function* objectParts(fields: readonly (string | JsonParts)[]): Generator<string> {
+  yield "{";
+  for (const [at, field] of fields.entries()) yield* withPrefix(at === 0 ? "" : ",", field);
+  yield "}";
+}
+
+/** Formats like `message`, with a part for each message of a list. */
+function messageParts(source: object, shape: Shape): JsonParts {
+  const fields = shape.flatMap<string | JsonParts>((field) => {
+    const [name, property, inner] = field;
+    const value = (source as Readonly<Record<string, unknown>>)[property];
+    if (inner === undefined || !Array.isArray(value) || value.length === 0) return fieldsOf(source, [field]);
+    return [listField(name, value, (item) => message(item, inner))];
+  });
+  return objectParts(fields);
+}
+
+function watchParts({ header, events, compactRevision, canceled, cancelReason }: WatchAnswer): JsonParts {
+  return objectParts([
     `"Header":${header === undefined ? "null" : message(header, headerShape)}`,
-    `"Events":${list(events, eventJson)}`,
+    listField("Events", events, eventJson),
     `"CompactRevision":${compactRevision}`,
     `"Canceled":${canceled}`,
     '"Created":false',
@@ -232,25 +271,26 @@ function valueText(value: unknown, shape: Shape | undefined): string | undefined
   return shape === undefined ? String(value) : message(value as object, shape);
 }
 
-function txnJson(response: TxnResponse): string {
-  const fields = fieldsOf(response, shape(header, "succeeded"));
-  const answers = response.responses.map((operation) => `{"Response":{${answerJson(operation)}}}`);
-  if (answers.length > 0) fields.push(`"responses":[${answers.join(",")}]`);
-  return object(fields);
+function txnParts(response: TxnResponse): JsonParts {
+  const { responses } = response;
+  const answerOf = (operation: ResponseOp) =>
+    Iterator.concat(['{"Response":{'], answerParts(operation), ["}}"]);
+  const answers = responses.length === 0 ? [] : [listField("responses", responses, answerOf)];
+  return objectParts([...fieldsOf(response, shape(header, "succeeded")), ...answers]);
 }
 
-function answerJson({ response }: ResponseOp): string {
+function answerParts({ response }: ResponseOp): JsonParts {
   switch (response?.$case) {
     case "responseRange":
-      return `"response_range":${message(response.value, rangeShape)}`;
+      return withPrefix('"response_range":', messageParts(response.value, rangeShape));
     case "responsePut":
-      return `"response_put":${message(response.value, putShape)}`;
+      return withPrefix('"response_put":', message(response.value, putShape));
     case "responseDeleteRange":
-      return `"response_delete_range":${message(response.value, deleteShape)}`;
+      return withPrefix('"response_delete_range":', messageParts(response.value, deleteShape));
     case "responseTxn":
-      return `"response_txn":${txnJson(response.value)}`;
+      return withPrefix('"response_txn":', txnParts(response.value));
     case undefined:
-      return "";
+      return [];
   }
 }
 

@@ -32,6 +32,7 @@ import type {
   TxnResponse,
 } from "../../gen/etcdserver.js";
 import type { SnapshotStatus } from "../../storage/etcd/snapshot-status.js";
+import type { Chunk } from "../standard-output.js";
 
 export interface EndpointHealth {
   readonly endpoint: string;
@@ -141,15 +142,13 @@ export function answersOf({ response }: ResponseOp): readonly Printable[] {
   }
 }
 
+export type Parts = readonly Chunk[] | IteratorObject<Chunk>;
+
 /**
- * Formats an item, in one chunk or in several. `columns` is the width of the terminal, or Infinity if the output is none. Returns
- * undefined if the format does not support the item.
+ * Formats an item, in parts that are made on demand: a response can be larger than the longest string. A part may be overwritten when
+ * the next is taken. `columns` is the width of the terminal, or Infinity if the output is none. Returns undefined if the format does not support the item.
  */
-export type Render = (
-  item: Printable,
-  hex: boolean,
-  columns: number,
-) => string | Uint8Array | Generator<string> | undefined;
+export type Render = (item: Printable, hex: boolean, columns: number) => Parts | undefined;
 
 export interface Rows {
   readonly header: readonly string[];

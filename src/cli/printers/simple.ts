@@ -17,25 +17,54 @@ import { answersOf, type Printable, type Render } from "./printable.js";
 import { alignedLines, rowsOf } from "./rows.js";
 
 const newline = Buffer.from("\n");
+const space = Buffer.from(" ");
+const hexDigits = Buffer.from("0123456789abcdef");
+const eventLines = { put: line("PUT"), delete: line("DELETE") } as const;
 
-export const renderSimple: Render = (item, hex) => Buffer.concat(partsOf(item, hex));
+/** All parts are bytes, so that the host escapes none of them. */
+export const renderSimple: Render = (item, hex) => partsOf(item, hex);
 
-function partsOf(item: Printable, hex: boolean): Uint8Array[] {
+function* partsOf(item: Printable, hex: boolean): Generator<Uint8Array> {
   switch (item.kind) {
     case "get":
-      return item.response.kvs.flatMap((kv) => pairParts(kv, hex, item.valueOnly));
+      return yield* pairParts(item.response.kvs, hex, item.valueOnly);
     case "put":
-      return [line("OK"), ...pairParts(item.response.prevKv, hex)];
+      yield line("OK");
+      return yield* pairParts([item.response.prevKv], hex);
     case "del":
-      return [
-        line(String(item.response.deleted)),
-        ...item.response.prevKvs.flatMap((kv) => pairParts(kv, hex)),
-      ];
+      yield line(String(item.response.deleted));
+      return yield* pairParts(item.response.prevKvs, hex);
     case "txn":
-      return [
-        line(item.response.succeeded ? "SUCCESS" : "FAILURE"),
-        ...item.response.responses.flatMap(answersOf).flatMap((answer) => [newline, ...partsOf(answer, hex)]),
-      ];
+      yield line(item.response.succeeded ? "SUCCESS" : "FAILURE");
+      for (const answer of item.response.responses.flatMap(answersOf)) {
+        yield newline;
+        yield* partsOf(answer, hex);
+      }
+      return;
+    case "watch":
+      for (const { type, kv, prevKv } of item.answer.events) {
+        yield eventLines[type];
+        yield* pairParts([prevKv, kv], hex);
+      }
+      return;
+    case "leaseTimeToLive":
+      return yield* timeToLiveParts(item.response, item.withKeys);
+    case "leaseList":
+      yield line(`found ${item.response.leases.length} leases`);
+      for (const { ID } of item.response.leases) yield line(leaseId(ID));
+      return;
+    case "rows":
+      for (const text of alignedLines(item)) yield line(text);
+      return;
+    default:
+      yield* shortParts(item);
+  }
+}
+
+type LongKind = "get" | "put" | "del" | "txn" | "watch" | "leaseTimeToLive" | "leaseList" | "rows";
+
+function shortParts(item: Exclude<Printable, { readonly kind: LongKind }>): Uint8Array[] {
+  switch (item.kind) {
     case "memberAdd": {
       const { header, member } = item.response;
       const role = member?.isLearner === true ? " as learner " : " ";
@@ -71,24 +100,12 @@ function partsOf(item: Printable, hex: boolean): Uint8Array[] {
         const kind = alarm.alarm === AlarmType.NONE ? [] : [`alarm:${AlarmType[alarm.alarm]}`];
         return line([...member, ...kind].join(" "));
       });
-    case "watch":
-      return item.answer.events.flatMap(({ type, kv, prevKv }) => [
-        line(type.toUpperCase()),
-        ...pairParts(prevKv, hex),
-        ...pairParts(kv, hex),
-      ]);
     case "leaseGrant":
       return [line(`lease ${leaseId(item.response.ID)} granted with TTL(${item.response.TTL}s)`)];
     case "leaseRevoke":
       return [line(`lease ${leaseId(item.id)} revoked`)];
     case "leaseKeepAlive":
       return [line(`lease ${leaseId(item.response.ID)} keepalived with TTL(${item.response.TTL})`)];
-    case "leaseTimeToLive":
-      return timeToLiveParts(item.response, item.withKeys);
-    case "leaseList": {
-      const { leases } = item.response;
-      return [line(`found ${leases.length} leases`), ...leases.map(({ ID }) => line(leaseId(ID)))];
-    }
     case "done":
       return [line(escapeControls(item.text))];
     case "authStatus": {
@@ -115,9 +132,6 @@ function partsOf(item: Printable, hex: boolean): Uint8Array[] {
         ]),
       ];
     }
-    case "rows":
-      // One write: there may be tens of thousands of rows.
-      return [line(alignedLines(item).join("\n"))];
     case "serviceList":
       return item.services.flatMap(({ name, instances }) =>
         instances.map((each) => line(escapeControls(`${name} ${each.address}`))),
@@ -144,13 +158,17 @@ function leaseId(id: bigint): string {
   return hexId(id, 16);
 }
 
-function timeToLiveParts(response: LeaseTimeToLiveResponse, withKeys: boolean): Uint8Array[] {
+function* timeToLiveParts(response: LeaseTimeToLiveResponse, withKeys: boolean): Generator<Uint8Array> {
   const { ID, TTL, grantedTTL, keys } = response;
-  if (grantedTTL === 0n && TTL === -1n) return [line(`lease ${leaseId(ID)} already expired`)];
-  const start = Buffer.from(`lease ${leaseId(ID)} granted with TTL(${grantedTTL}s), remaining(${TTL}s)`);
-  if (!withKeys) return [start, newline];
-  const spaced = keys.flatMap((key, index) => (index === 0 ? [key] : [Buffer.from(" "), key]));
-  return [start, Buffer.from(", attached keys(["), ...spaced, Buffer.from("])"), newline];
+  if (grantedTTL === 0n && TTL === -1n) return yield line(`lease ${leaseId(ID)} already expired`);
+  yield Buffer.from(`lease ${leaseId(ID)} granted with TTL(${grantedTTL}s), remaining(${TTL}s)`);
+  if (!withKeys) return yield newline;
+  yield Buffer.from(", attached keys([");
+  for (const [at, key] of keys.entries()) {
+    if (at > 0) yield space;
+    yield key;
+  }
+  yield line("])");
 }
 
 function roleParts(role: string, permissions: readonly Permission[]): Uint8Array[] {
@@ -177,19 +195,30 @@ function permissionParts({ key, rangeEnd }: KeyRange): Uint8Array[] {
   return [Buffer.from("\t["), key, Buffer.from(", "), ...end, ...prefix, newline];
 }
 
-function pairParts(kv: KeyValue | undefined, hex: boolean, valueOnly = false): Uint8Array[] {
-  if (kv === undefined) return [];
-  const shown = (bytes: Uint8Array): Uint8Array => (hex ? hexEscaped(bytes) : bytes);
-  const value = [shown(kv.value), newline];
-  return valueOnly ? value : [shown(kv.key), newline, ...value];
+function* pairParts(
+  kvs: readonly (KeyValue | undefined)[],
+  hex: boolean,
+  valueOnly = false,
+): Generator<Uint8Array> {
+  for (const kv of kvs) {
+    if (kv === undefined) continue;
+    if (!valueOnly) {
+      yield hex ? hexEscaped(kv.key) : kv.key;
+      yield newline;
+    }
+    yield hex ? hexEscaped(kv.value) : kv.value;
+    yield newline;
+  }
 }
 
 /** Escapes bytes as "\x61\x62", which `echo -e` and `printf` convert back. */
 function hexEscaped(bytes: Uint8Array): Uint8Array {
-  return Buffer.from(
-    Array.from(bytes, (byte) => `\\x${byte.toString(16).padStart(2, "0")}`).join(""),
-    "latin1",
-  );
+  const escaped = Buffer.allocUnsafe(4 * bytes.length).fill("\\x00");
+  for (let at = 0; at < bytes.length; at++) {
+    escaped[4 * at + 2] = hexDigits[bytes[at]! >> 4]!;
+    escaped[4 * at + 3] = hexDigits[bytes[at]! & 0xf]!;
+  }
+  return escaped;
 }
 
 /** The role root may do everything. A server that does not store the role returns no permissions for it. */

@@ -3,9 +3,9 @@ import type { EndpointStatus, Render, Rows } from "./printable.js";
 import { rowsOf, shortStatusRows, statusTableRows, withEscapedCells } from "./rows.js";
 
 export const renderTable: Render = (item, _hex, columns) => {
-  if (item.kind === "endpointStatus") return statusTable(item.items, columns);
+  if (item.kind === "endpointStatus") return [statusTable(item.items, columns)];
   const rows = rowsOf(item);
-  return rows && drawTable(rows);
+  return rows && tableLines(rows, false);
 };
 
 /** All columns, as in etcdctl, wherever they have room: scripts read them. A narrow terminal gets those that it can show. */
@@ -16,6 +16,10 @@ function statusTable(items: readonly EndpointStatus[], columns: number): string 
 
 /** `foldsTitles`: a title that is much wider than the cells below it continues on the next line. */
 export function drawTable(table: Rows, { foldsTitles } = { foldsTitles: false }): string {
+  return [...tableLines(table, foldsTitles)].join("");
+}
+
+function* tableLines(table: Rows, foldsTitles: boolean): Generator<string> {
   const { header, rows } = withEscapedCells(table);
   const cellWidths = header.map((_, column) =>
     rows.reduce((widest, row) => Math.max(widest, textWidth(row[column]!)), 0),
@@ -29,15 +33,15 @@ export function drawTable(table: Rows, { foldsTitles } = { foldsTitles: false })
     `${left}${widths.map((width) => "─".repeat(width + 2)).join(middle)}${right}\n`;
   const line = (cells: readonly string[], place: (cell: string, width: number) => string): string =>
     `│${cells.map((cell, column) => ` ${place(cell, widths[column]!)} `).join("│")}│\n`;
-  let drawn = rule("┌", "┬", "┐");
+  yield rule("┌", "┬", "┐");
   const titleLines = Math.max(...titles.map((lines) => lines.length));
   for (let at = 0; at < titleLines; at++) {
     const parts = titles.map((lines) => lines[at] ?? "");
-    drawn += line(parts, centred);
+    yield line(parts, centred);
   }
-  if (rows.length > 0) drawn += rule("├", "┼", "┤");
-  for (const row of rows) drawn += line(row, rightAligned);
-  return drawn + rule("└", "┴", "┘");
+  if (rows.length > 0) yield rule("├", "┼", "┤");
+  for (const row of rows) yield line(row, rightAligned);
+  yield rule("└", "┴", "┘");
 }
 
 /** Breaks a title between words into lines of at most `width`, or of one word. */

@@ -49,9 +49,15 @@ export async function run(argv: readonly string[], options: RunOptions = {}): Pr
       out.push(Buffer.from(text));
       options.onOut?.(Buffer.from(text).toString());
     },
+    outChunks(chunks) {
+      for (const chunk of chunks) host.out(chunk);
+    },
+    async drained() {
+      await options.slowReader?.();
+    },
     async outAndWait(text) {
       host.out(text);
-      await options.slowReader?.();
+      await host.drained();
     },
     error: (text) => {
       error += text;

@@ -35,7 +35,10 @@ export const auditCommand: CommandSpec = {
     const query = queryOf({ flags, positional });
     const search = new AuditSearch(query);
     const sources = paths.map((path) => found(readAuditLog(path, query.sinceMs), search));
-    for await (const line of inOrder(sources)) host.out(print(line));
+    for await (const line of inOrder(sources)) {
+      host.out(print(line));
+      await host.drained();
+    }
     for (const note of notesOf(search)) host.error(`Note: ${note}\n`);
   },
 };

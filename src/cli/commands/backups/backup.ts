@@ -130,6 +130,6 @@ function cellsOf(point: RestorePoint): readonly string[] {
 }
 
 async function printerOf({ host, flags }: CommandContext): Promise<(rows: Rows, data: object) => void> {
-  const printer = await loadPrinter(flags.text("write-out"), false, (text) => host.out(text));
+  const printer = await loadPrinter(flags.text("write-out"), false, host);
   return (rows, data) => printer.print({ kind: "rows", ...rows, data });
 }

@@ -125,6 +125,7 @@ async function list(
           rows: [],
           data: { ...originFields(origin), ...summaryFields(summary) },
         });
+    await host.drained();
   }
   noteUnread(context, authors);
   if (count === limit)
@@ -156,6 +157,7 @@ async function show(context: CommandContext, history: History, revision: bigint)
           rows: [],
           data: { ...originFields(origin), ...changeFields(change) },
         });
+    await host.drained();
   }
   if (origin === undefined) throw cliError(`revision ${revision} changed none of these keys`);
 }

@@ -132,6 +132,7 @@ async function follow(
     for await (const { header, events } of watcher) {
       if (events.length === 0) host.out(`progress notify: ${header.revision}\n`);
       printer.print({ kind: "watch", answer: { ...none, header, events } });
+      await host.drained();
       if (command.length === 0) continue;
       for (const event of events) await runFor(host, command, event, header.revision);
     }
