@@ -44,7 +44,7 @@ export function offerNativeCrc32c(load: () => NativeCrc32c): void {
  */
 export function crc32c(bytes: Uint8Array, previous = 0, start = 0, end = bytes.length): number {
   if (end - start >= nativeBytesMin && native !== undefined)
-    return native(bytes.subarray(start, end), previous);
+    return native(end - start === bytes.length ? bytes : bytes.subarray(start, end), previous);
   let crc = ~previous;
   let at = start;
   for (; at + stepBytes <= end; at += stepBytes) {

@@ -61,7 +61,11 @@ export class EtcdFile implements FileBytes {
   }
 
   private readNow(offset: number, length: number): Uint8Array {
-    const bytes = allocateBytes(length);
+    return this.readInto(allocateBytes(length), offset);
+  }
+
+  private readInto(bytes: Uint8Array, offset: number): Uint8Array {
+    const { length } = bytes;
     for (let read = 0; read < length;) {
       const count = readSync(this.descriptor, bytes, read, length - read, offset + read);
       if (count === 0) throw new SnapshotError(`the file ends before byte ${offset + length}`);
@@ -89,8 +93,9 @@ export class EtcdFile implements FileBytes {
     }
     const end = this.sizeBytes - sha256Bytes;
     const hash = createHash("sha256");
-    for (let at = 0; at < end; at += limits.snapshotChunkBytes) {
-      hash.update(this.read(at, Math.min(limits.snapshotChunkBytes, end - at)));
+    const chunk = allocateBytes(Math.min(limits.snapshotChunkBytes, end));
+    for (let at = 0; at < end; at += chunk.length) {
+      hash.update(this.readInto(chunk.subarray(0, end - at), at));
       yield;
     }
     const expected = this.read(end, sha256Bytes);

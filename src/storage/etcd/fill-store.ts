@@ -21,10 +21,24 @@ export async function fillStore(
   choices: ImportChoices,
 ): Promise<ImportedRevisions> {
   const steps = importSnapshot(file, store, choices);
+  // The next batch is read while the disk writes one.
+  const batchBytes = store.memory.shares.storeBatchBytesMax;
+  let flushing: Promise<void> | undefined;
   let step = steps.next();
-  for (; step.done !== true; step = steps.next()) {
-    if (store.pendingBytes > store.memory.shares.storeBatchBytesMax) await flushStore(store, applied);
-    else await store.nextStep();
+  try {
+    for (; step.done !== true; step = steps.next()) {
+      if (store.pendingBytes > 2 * batchBytes) await flushing;
+      if (flushing === undefined && store.pendingBytes > batchBytes) {
+        flushing = flushStore(store, applied).then(() => {
+          flushing = undefined;
+        });
+        // A failed flush stays in `flushing`, and fails the next wait for it.
+        flushing.catch(() => {});
+      }
+      await store.nextStep();
+    }
+  } finally {
+    await flushing;
   }
   setRevisions(store, step.value);
   return step.value;

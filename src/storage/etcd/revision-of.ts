@@ -4,7 +4,7 @@ import { ProtoError } from "../../base/protobuf/protowire.js";
 import type { RevisionRecord } from "../../core/mvcc/contract.js";
 import { KeyValueHead } from "../../core/mvcc/key-value.js";
 import { readRevisionKey } from "../../core/mvcc/revision-key.js";
-import type { Pair } from "./bbolt/reader.js";
+import type { Pair } from "./bbolt/page.js";
 import { SnapshotError } from "./snapshot-error.js";
 
 const head = new KeyValueHead();
@@ -14,7 +14,7 @@ export function revisionOf({ key, value }: Pair): RevisionRecord {
   const revision = readRevisionKey(key);
   if (revision === undefined) throw new SnapshotError(`cannot parse revision key: (hex)${hex(key)}`);
   try {
-    head.read(value);
+    head.readNumbers(value, 0, value.length);
   } catch (error) {
     if (!(error instanceof ProtoError)) throw error;
     throw new SnapshotError(`cannot unmarshal value, key: (hex)${hex(key)} err: ${error.message}`);

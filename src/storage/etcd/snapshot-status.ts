@@ -3,6 +3,7 @@ import type { Revision } from "../../base/brand.js";
 import { bytesToLatin1, latin1ToBytes } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
 import { storedKey } from "../../core/mvcc/key-value.js";
+import type { Page } from "./bbolt/page.js";
 import { DatabaseReader, type FileBytes } from "./bbolt/reader.js";
 import { metaKeys } from "./etcd-schema.js";
 import { revisionOf } from "./revision-of.js";
@@ -35,20 +36,33 @@ function readStatus(reader: DatabaseReader): SnapshotStatus {
   let revision: Revision = 0;
   let version = "";
   const keys = new Set<string>();
-  for (const { name, pairs } of reader.buckets()) {
+  for (const { name, leaves } of reader.buckets()) {
     hash = crc32c(latin1ToBytes(name), hash);
-    for (const pair of pairs) {
-      hash = crc32c(pair.value, crc32c(pair.key, hash));
-      if (name === "key") {
-        const record = revisionOf(pair);
-        revision = record.main;
-        if (record.tombstone) keys.delete(storedKey(record.keyValue));
-        else keys.add(storedKey(record.keyValue));
-      } else if (name === "meta" && bytesToLatin1(pair.key) === metaKeys.storageVersion) {
-        version = bytesToLatin1(pair.value);
-      }
+    for (const page of leaves) {
+      hash = page.checksum(hash);
+      if (name === "key") revision = noteKeys(page, keys) ?? revision;
+      else if (name === "meta") version = versionIn(page) ?? version;
     }
   }
   reader.checkFreePages();
   return { hash, revision, totalKey: keys.size, totalSize: reader.sizeBytes, version };
+}
+
+/** Applies the puts and deletes of a page to `keys`. Returns the last revision, if there is any. */
+function noteKeys(page: Page, keys: Set<string>): Revision | undefined {
+  let revision: Revision | undefined;
+  for (let element = 0; element < page.count; element++) {
+    const { main, tombstone, keyValue } = revisionOf(page.pair(element));
+    revision = main;
+    if (tombstone) keys.delete(storedKey(keyValue));
+    else keys.add(storedKey(keyValue));
+  }
+  return revision;
+}
+
+function versionIn(page: Page): string | undefined {
+  for (let element = 0; element < page.count; element++)
+    if (bytesToLatin1(page.key(element)) === metaKeys.storageVersion)
+      return bytesToLatin1(page.value(element));
+  return undefined;
 }

@@ -1,8 +1,15 @@
 /** One page of a bbolt file, checked before it is used: a damaged or foreign file must not lead outside of it. */
 
 import { viewOf } from "../../../base/bytes.js";
+import { crc32c } from "../../../base/crc32c.js";
 import { SnapshotError } from "../snapshot-error.js";
 import { bucketFlag, elementBytes, pageHeaderBytes, pageKinds } from "./format.js";
+
+/** Key and value share memory with their page. */
+export interface Pair {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+}
 
 export class Page {
   private readonly bytes: Uint8Array;
@@ -41,6 +48,25 @@ export class Page {
   value(element: number): Uint8Array {
     const start = this.keyEnd(element);
     return this.bytes.subarray(start, start + this.valueBytes(element));
+  }
+
+  pair(element: number): Pair {
+    return { key: this.key(element), value: this.value(element) };
+  }
+
+  /** Continues a CRC32C with each key and its value. They lie in a row unless the file is unusual, and then take one call. */
+  checksum(previous: number): number {
+    let checksum = previous;
+    let start = 0;
+    let end = 0;
+    for (let element = 0; element < this.count; element++) {
+      if (this.keyStart(element) !== end) {
+        checksum = crc32c(this.bytes, checksum, start, end);
+        start = this.keyStart(element);
+      }
+      end = this.keyEnd(element) + this.valueBytes(element);
+    }
+    return crc32c(this.bytes, checksum, start, end);
   }
 
   /** True if the key of an element is greater than that of the element before it. */

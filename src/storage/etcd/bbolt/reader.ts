@@ -5,7 +5,7 @@
 import { bytesToLatin1, compareBytes, viewOf } from "../../../base/bytes.js";
 import { SnapshotError } from "../snapshot-error.js";
 import { bucketValueBytes, decodeMeta, type Meta, metaBytes, pageHeaderBytes, pageKinds } from "./format.js";
-import { Page } from "./page.js";
+import { Page, type Pair } from "./page.js";
 
 export interface FileBytes {
   readonly sizeBytes: number;
@@ -13,16 +13,12 @@ export interface FileBytes {
   read(offset: number, length: number): Uint8Array;
 }
 
-/** Key and value share memory with their page. */
-export interface Pair {
-  readonly key: Uint8Array;
-  readonly value: Uint8Array;
-}
-
 interface Bucket {
   readonly name: string;
   /** The pairs in key order. They can be read once. Errors: SnapshotError. */
   readonly pairs: Iterable<Pair>;
+  /** The pages with those pairs. Instead of `pairs`. Errors: SnapshotError. */
+  readonly leaves: Iterable<Page>;
   /** The last key, without the others. Instead of `pairs`. Undefined for an empty bucket. Errors: SnapshotError. */
   lastKey(): Uint8Array | undefined;
 }
@@ -77,7 +73,8 @@ export class DatabaseReader {
         const value = page.value(element);
         if (value.length < bucketValueBytes)
           throw new SnapshotError(`bucket ${JSON.stringify(name)} has no root`);
-        yield { name, pairs: this.pairsOf(name, value), lastKey: () => this.lastKeyOf(value) };
+        const leaves = this.leavesOfPairs(name, value);
+        yield { name, pairs: pairsOf(leaves), leaves, lastKey: () => this.lastKeyOf(value) };
       }
     }
   }
@@ -107,14 +104,14 @@ export class DatabaseReader {
     }
   }
 
-  private *pairsOf(name: string, bucket: Uint8Array): Generator<Pair> {
+  private *leavesOfPairs(name: string, bucket: Uint8Array): Generator<Page> {
     for (const page of this.leavesOf(bucket)) {
       for (let element = 0; element < page.count; element++) {
         if (page.isBucket(element)) {
           throw new SnapshotError(`a bucket in the bucket ${JSON.stringify(name)}, which etcd never has`);
         }
-        yield { key: page.key(element), value: page.value(element) };
       }
+      yield page;
     }
   }
 
@@ -181,6 +178,10 @@ export class DatabaseReader {
     this.seen[at]! |= bit;
     return isNew;
   }
+}
+
+function* pairsOf(leaves: Iterable<Page>): Generator<Pair> {
+  for (const page of leaves) for (let element = 0; element < page.count; element++) yield page.pair(element);
 }
 
 /** 0: the only page stands after the value of the bucket. */
