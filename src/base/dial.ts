@@ -5,8 +5,9 @@
  * Here each address gets a head start, and all attempts continue until one succeeds.
  */
 import { lookup as lookupInSystem } from "node:dns/promises";
-import { isIP, isIPv6, type Socket } from "node:net";
+import type { Socket } from "node:net";
 import { onAbort } from "./async/on-abort.js";
+import { ipVersion } from "./ip-version.js";
 import { setTimeout } from "./timers.js";
 
 /** The recommended time before the next attempt (RFC 8305 section 8). */
@@ -32,7 +33,7 @@ export async function dial<Link>(
   { open, lookup, signal }: DialOptions<Link>,
 ): Promise<Link> {
   const addresses =
-    host === undefined || isIP(host) > 0 ? [host ?? ""] : interleaved(await (lookup ?? askSystem)(host));
+    host === undefined || ipVersion(host) > 0 ? [host ?? ""] : interleaved(await (lookup ?? askSystem)(host));
   signal?.throwIfAborted();
   const over = new AbortController();
   const failures: Error[] = [];
@@ -95,9 +96,9 @@ const askSystem: LookUp = async (host) =>
 
 /** Addresses of both versions alternate, in the order of the resolver. */
 function interleaved(found: readonly string[]): readonly string[] {
-  const firstVersion = isIPv6(found[0]!);
+  const firstVersion = ipVersion(found[0]!);
   const [first, second] = [true, false].map((isFirst) =>
-    found.filter((address) => (isIPv6(address) === firstVersion) === isFirst),
+    found.filter((address) => (ipVersion(address) === firstVersion) === isFirst),
   );
   return first!
     .flatMap((address, at) => [address, ...second!.slice(at, at + 1)])

@@ -39,7 +39,7 @@ const host: CliHost = {
     return output.drained();
   },
   error: (text) => void process.stderr.write(text),
-  errorIsTerminal: process.stderr.isTTY === true,
+  errorIsTerminal: isatty(2),
   execute: (command, environment, stop) => execute(command, environment, "inherit", stop),
   untilInterrupted() {
     const controller = new AbortController();

@@ -6,6 +6,7 @@ import { exitOnWrongNode } from "../base/runtime/node-release.js";
 import { settleSignals } from "../base/runtime/signals.js";
 import { findCodeCache, saveCodeCache } from "../server/process/code-cache.js";
 import { compileProgram, runProgram } from "../server/process/load-program.js";
+import { withLazyBuiltins } from "./lazy-builtins.js";
 
 /** The build puts the names of all commands here. */
 declare const commandNames: readonly string[];
@@ -29,7 +30,7 @@ async function runCommand(args: readonly string[]): Promise<void> {
   const command = isHelp ? "help" : (args.find((argument) => commandNames.includes(argument)) ?? "other");
   const { code, userFile } = findCodeCache(__filename, command);
   const script = compileProgram(__filename, code);
-  await runProgram<typeof import("./main.js")>(script, __filename, require).main(args);
+  await runProgram<typeof import("./main.js")>(script, __filename, withLazyBuiltins(require)).main(args);
   const isCached = code !== undefined && !script.cachedDataRejected;
   if (userFile !== undefined && !isCached && process.exitCode === 0) await saveCodeCache(userFile, script);
 }

@@ -16,14 +16,36 @@ const directory = join(repositoryRoot, "dist/bundle/cli");
 const codeFile = `program-${process.version}-${process.arch}.code`;
 const folder = tempPathForSuite("cli-bundle");
 
-test("V8 accepts the code cache of the build, so that a command does not compile what it uses", () => {
+test.each([".", "small"])("V8 accepts the build's code cache in %s, so that a command does not compile what it uses", (part) => {
   const script = `
     const [program, cachedData] = process.argv.slice(1).map((name) => fs.readFileSync(name));
     const { cachedDataRejected } = new vm.Script(program.toString(), { cachedData });
     process.stdout.write(String(cachedDataRejected));`;
-  const files = ["program.js", codeFile].map((name) => join(directory, name));
+  const files = ["program.js", codeFile].map((name) => join(directory, part, name));
   const text = execFileSync(process.execPath, ["-e", script, ...files], { encoding: "utf8" });
   expect(text).toBe("false");
+});
+
+test("a put without TLS loads none of the slow modules of Node.js, and only the small program", async () => {
+  using fake = await startFakeServer({ put: () => newMessage(PutResponse) });
+  const preload = join(folder, "loaded.cjs");
+  writeFileSync(
+    preload,
+    `const fs = require("node:fs"), { readFileSync } = fs, read = [];
+    fs.readFileSync = (path, ...rest) => (read.push(path), readFileSync(path, ...rest));
+    process.on("exit", () => fs.writeSync(2, [...process.moduleLoadList, ...read].join("\\n")));`,
+  );
+  const args = ["put", "key", "value", `--endpoints=${fake.endpoint}`, "--command-timeout=50s"];
+  const env = { ...process.env, NODE_OPTIONS: `--require "${preload}"` };
+  const loaded = (await promisify(execFile)(etcdctl, args, { env })).stderr.split("\n");
+  expect(loaded).toContain("NativeModule net");
+  expect(loaded.filter((name) => /^NativeModule (crypto|tls|http|zlib|child_process)$/.test(name))).toEqual([]);
+  expect(loaded.filter((name) => name.endsWith("program.js"))).toEqual([join(directory, "small/program.js")]);
+});
+
+test("a flag's value that is the name of a common command does not hide the real command", async () => {
+  const args = ["--write-out", "get", "options"];
+  expect((await promisify(execFile)(etcdctl, args)).stdout).toContain("--endpoints");
 });
 
 test("a full disk ends a command with an error", () => {

@@ -56,7 +56,7 @@ test.each([
 
 test("a changed program of the same length does not run the old code", async () => {
   await run(at("bin/etcdctl"), "version");
-  const program = at("dist/bundle/cli/program.js");
+  const program = at("dist/bundle/cli/small/program.js");
   writeFileSync(program, readFileSync(program, "utf8").replaceAll("API version", "api version"));
   expect(await run(at("bin/etcdctl"), "version")).toContain("api version");
 });

@@ -2,7 +2,6 @@
 import { viewOf } from "../bytes.js";
 import { escapedCharacters } from "./values.js";
 
-const printable = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]$/u;
 /** `\xff` for one byte. No escape of a longer character takes more for each of its bytes. */
 const quotedBytesMax = 4;
 
@@ -23,10 +22,10 @@ function quoteSingleBytes(): NonNullable<typeof singleBytes> {
   };
 }
 
-/** `code` is not ASCII. */
+/** `code` is not ASCII. At the top of the module, the pattern would cost each command 1 ms. */
 function isPrintable(code: number): boolean {
   printableCodes ??= new Int8Array(0x110000);
-  printableCodes[code] ||= printable.test(String.fromCodePoint(code)) ? 1 : -1;
+  printableCodes[code] ||= /^[\p{L}\p{M}\p{N}\p{P}\p{S}]$/u.test(String.fromCodePoint(code)) ? 1 : -1;
   return printableCodes[code] === 1;
 }
 

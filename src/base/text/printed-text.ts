@@ -63,12 +63,15 @@ export function memberArgument(name: string, id: bigint): string {
 
 const needsNoQuotes = /^[\w@%+:,./-][\w@%+:,./=-]*$/;
 /** Excludes the backslash, which fish reads as an escape between single quotes too, and so also bytes that are not UTF-8. */
-const fitsSingleQuotes = /^(?:(?!\\)[\p{L}\p{M}\p{N}\p{P}\p{S} ])*$/u;
+function fitsSingleQuotes(text: string): boolean {
+  // At the top of the module, the pattern would cost each command 1 ms.
+  return /^(?:(?!\\)[\p{L}\p{M}\p{N}\p{P}\p{S} ])*$/u.test(text);
+}
 
 function shellWord(value: string | Uint8Array): string {
   const text = typeof value === "string" ? value : bytesAsText(value);
   if (needsNoQuotes.test(text)) return text;
-  if (fitsSingleQuotes.test(text)) return `'${text.replaceAll("'", "'\\''")}'`;
+  if (fitsSingleQuotes(text)) return `'${text.replaceAll("'", "'\\''")}'`;
   // Quotes and backslashes are in hex too, so a shell that does not know $'…' still sees one inert word.
   const bytes = typeof value === "string" ? new TextEncoder().encode(value) : value;
   const escaped = Array.from(bytes, (byte) => {

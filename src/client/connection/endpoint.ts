@@ -1,7 +1,7 @@
 /** Parses endpoints as etcd's clients write them: `host:port`, `http://…`, `https://…`, `unix:///path`. */
-import { isIPv4, isIPv6 } from "node:net";
 import { parseHost } from "../../base/go/url.js";
 import { GoValueError } from "../../base/go/values.js";
+import { ipVersion } from "../../base/ip-version.js";
 import type { SocketAddress } from "../../http2/server/server-contract.js";
 import { GrpcCode, type QuorateClientError, unsentError } from "../errors.js";
 
@@ -41,7 +41,7 @@ export function parseEndpoint(text: string): ParsedEndpoint {
 function addressOf(name: string, text: string): SocketAddress {
   if (text === "" || text === "unix:") throw invalidEndpoint(name, "has no address");
   if (text.startsWith("unix:")) return { path: text.slice("unix:".length) };
-  if (isIPv6(text)) return { host: text, port: defaultPort };
+  if (ipVersion(text) === 6) return { host: text, port: defaultPort };
   const [, host, port = defaultPort] = /^(\[.*\]|[^:]*)(?::(\d{1,5}))?$/.exec(text) ?? [];
   if (host === undefined || Number(port) > portMax) throw invalidEndpoint(name, "is not host:port");
   return { host: hostOf(host, name), port: Number(port) };
@@ -52,9 +52,9 @@ function hostOf(text: string, name: string): string {
   if (text === "") return "localhost";
   const literal = text.startsWith("[") ? text.slice(1, -1) : "";
   // A member list that an earlier release has stored may have one in brackets.
-  if (isIPv4(literal)) return literal;
+  if (ipVersion(literal) === 4) return literal;
   // Without a scheme, a zone is written as in an address.
-  if (isIPv6(literal) && !name.includes("://")) return literal;
+  if (ipVersion(literal) === 6 && !name.includes("://")) return literal;
   try {
     return parseHost(text, name);
   } catch (error) {

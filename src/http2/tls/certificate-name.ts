@@ -1,7 +1,7 @@
 /** The names in a certificate, and whether a host is among them. */
 import type { X509Certificate } from "node:crypto";
-import { isIP } from "node:net";
 import { checkServerIdentity } from "node:tls";
+import { ipVersion } from "../../base/ip-version.js";
 
 /**
  * The common name in the subject of a certificate; undefined if it has none. Like Go, we take the last one if there are several.
@@ -47,7 +47,7 @@ type HostRule = "etcd" | "node" | "reverse-lookup";
 /** Every check of a host name or an IP address against a certificate is made here. */
 export function isValidForHost(certificate: X509Certificate, host: string, rule: HostRule): boolean {
   const address = addressOf(host);
-  if (isIP(address) !== 0) return certificate.checkIP(address) !== undefined;
+  if (ipVersion(address) !== 0) return certificate.checkIP(address) !== undefined;
   if (rule === "node") return checkServerIdentity(host, certificate.toLegacyObject()) === undefined;
   const name = lowerCase(host).replace(/\.$/, "");
   return alternativeNames(certificate).names.some((given) => {
@@ -62,7 +62,7 @@ export function isValidForHost(certificate: X509Certificate, host: string, rule:
 
 /** False if `isValidForHost` accepts no ordinary certificate for `host`, such as ".example.org" or "db:2379". */
 export function isHostOrAddress(host: string): boolean {
-  return isIP(addressOf(host)) !== 0 || hostName.test(host.replace(/^\*\.|\.$/, ""));
+  return ipVersion(addressOf(host)) !== 0 || hostName.test(host.replace(/^\*\.|\.$/, ""));
 }
 
 function addressOf(host: string): string {

@@ -4,9 +4,10 @@
  */
 import type { X509Certificate } from "node:crypto";
 import { type ClientRequest, type RequestOptions, request as requestHttp } from "node:http";
-import { connect as connectNet, isIP, type Socket } from "node:net";
+import { connect as connectNet, type Socket } from "node:net";
 import { type ConnectionOptions, connect, type SecureContext, type TLSSocket } from "node:tls";
 import { whenConnected } from "../../base/dial.js";
+import { ipVersion } from "../../base/ip-version.js";
 import { wrongHostError } from "../../tls/tls-error.js";
 import type { SocketAddress } from "../server/server-contract.js";
 import { alternativeNames, isValidForHost } from "./certificate-name.js";
@@ -46,7 +47,7 @@ export function oncePerText(warn: (text: string) => void): (text: string) => voi
 /** The settings for a connection to a server whose certificate must be valid for `host`. */
 export function clientTls({ context, trusted, warn, admit }: ServerTrust, host: string): ClientTls {
   // Server name indication must not have an IP address (RFC 6066, section 3). The certificate is still checked for it.
-  const common = { secureContext: context, host, ...(isIP(host) === 0 && { servername: host }) };
+  const common = { secureContext: context, host, ...(ipVersion(host) === 0 && { servername: host }) };
   if (trusted === undefined) return { ...common, rejectUnauthorized: false };
   const verify = (socket: TLSSocket): void => {
     const certificate = socket.authorized

@@ -9,7 +9,6 @@
 import { existsSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Script } from "node:vm";
-import { crc32 } from "node:zlib";
 import { cacheDirectory } from "./cache-directory.js";
 import { programFile } from "./load-program.js";
 
@@ -73,7 +72,8 @@ function intactCode(content: Buffer): Buffer | undefined {
 
 function checksumOf(code: Buffer): Buffer {
   const checksum = Buffer.alloc(checksumBytes);
-  checksum.writeUInt32LE(crc32(code));
+  // The module takes 2 ms to load, and the build's cache needs no checksum.
+  checksum.writeUInt32LE(process.getBuiltinModule("node:zlib").crc32(code));
   return checksum;
 }
 

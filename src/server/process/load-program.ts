@@ -3,6 +3,8 @@ import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { Script } from "node:vm";
 
+type Require = (id: string) => object;
+
 export function programFile(bundleFile: string): string {
   return join(dirname(bundleFile), "program.js");
 }
@@ -14,7 +16,7 @@ export function compileProgram(bundleFile: string, cachedData?: Buffer): Script 
 }
 
 /** Returns what the program exports. */
-export function runProgram<Exports>(script: Script, bundleFile: string, require: NodeJS.Require): Exports {
-  const program = script.runInThisContext() as (require: NodeJS.Require, bundleFile: string) => Exports;
+export function runProgram<Exports>(script: Script, bundleFile: string, require: Require): Exports {
+  const program = script.runInThisContext() as (require: Require, bundleFile: string) => Exports;
   return program(require, bundleFile);
 }
