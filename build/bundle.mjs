@@ -3,7 +3,7 @@
  * would take 150 ms of every start. The single modules also stay in dist/, because tests and profiles refer to them.
  */
 import { copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { rootCommand } from "../dist/cli/commands/index.js";
 import { bundleLibrary } from "./bundle-library.mjs";
 import { writeCodeCaches } from "./code-caches.mjs";
@@ -23,6 +23,25 @@ const withoutServer = {
   name: "without the server",
   setup({ onResolve }) {
     onResolve({ filter: /\/server\/main\.js$/ }, () => ({ path: "../server/main.js", external: true }));
+  },
+};
+
+/**
+ * The commands that scripts run most often. A second program has only these: it has two fifths of the size, which saves each of them
+ * a seventh of its time.
+ */
+const commonCommands = "get put del txn watch lease endpoint member alarm compaction version".split(" ");
+
+/** The file of a command has its name. */
+const withoutOtherCommands = {
+  name: "without the other commands",
+  setup({ onResolve }) {
+    onResolve({ filter: /\.js$/ }, ({ kind, importer, path }) => {
+      const isCommand = kind === "dynamic-import" && importer === join(root, "src/cli/commands/index.ts");
+      return isCommand && !commonCommands.includes(basename(path, ".js"))
+        ? { path, external: true }
+        : undefined;
+    });
   },
 };
 
@@ -49,17 +68,26 @@ async function bundleCommands() {
     ...common,
     entryPoints: ["src/cli/start-bundle.ts"],
     outfile: join(outdir, "main.cjs"),
-    define: { commandNames: JSON.stringify([...new Set(commands.map(({ name }) => name))]) },
+    define: {
+      commandNames: JSON.stringify([...new Set(commands.map(({ name }) => name))]),
+      commonCommands: JSON.stringify(commonCommands),
+    },
     format: "cjs",
+    ...compact,
   });
-  await bundleProgram({
+  const program = {
     entry: "src/cli/main.ts",
-    outdir,
     // LevelDB finds its native module relative to its package.
     external: ["level"],
-    plugins: [withoutServer],
     // The script can load the bundled server only with `require`.
     supported: { "dynamic-import": false },
+  };
+  await bundleProgram({ ...program, outdir, plugins: [withoutServer] });
+  await bundleProgram({
+    ...program,
+    outdir: join(outdir, "small"),
+    plugins: [withoutOtherCommands],
+    minifySyntax: true,
   });
   await build({
     ...common,

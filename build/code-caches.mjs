@@ -16,6 +16,7 @@ export function writeCodeCaches(node) {
   const [, flags] = /^exec node (.*) "\$here/m.exec(readFileSync(join(root, "bin/etcd"), "utf8"));
   const writers = {
     cli: ["build/bundle-used-code.mjs"],
+    "cli/small": ["build/bundle-used-code.mjs"],
     server: [...flags.split(" "), "build/bundle-code.mjs"],
   };
   for (const [part, writer] of Object.entries(writers)) {

@@ -32,9 +32,7 @@ export async function findCommand(root: CommandSpec, argv: readonly string[]): P
     nextWord: undefined,
   };
   for (;;) {
-    const position = firstWord(path.rest, [...path.inheritedFlags, ...ownFlags(path.spec)]);
-    const word = position < 0 ? undefined : path.rest[position]!;
-    const entry = word === undefined ? undefined : matchEntry(path.spec.children ?? [], word);
+    const { position, word, entry } = findEntry(path.spec, path.inheritedFlags, path.rest);
     if (entry === undefined) return { ...path, nextWord: word };
     const spec = await entry.load();
     path = {
@@ -48,6 +46,13 @@ export async function findCommand(root: CommandSpec, argv: readonly string[]): P
     };
     if (entry.rawArguments === true) return path;
   }
+}
+
+/** Finds the next word of `argv`, and the subcommand that it names. Loads no command. */
+export function findEntry(spec: CommandSpec, inheritedFlags: readonly FlagSpec[], argv: readonly string[]) {
+  const position = firstWord(argv, [...inheritedFlags, ...ownFlags(spec)]);
+  const word = position < 0 ? undefined : argv[position]!;
+  return { position, word, entry: word === undefined ? undefined : matchEntry(spec.children ?? [], word) };
 }
 
 export function allFlags({ spec, inheritedFlags, names }: CommandPath): readonly FlagSpec[] {

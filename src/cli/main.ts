@@ -11,7 +11,7 @@ import { certificateWarningCode } from "../tls/tls-error.js";
 import { rootCommand } from "./commands/index.js";
 import { execute } from "./execute.js";
 import { ExitCode } from "./failure.js";
-import { shownCommand } from "./find-command.js";
+import { findEntry, shownCommand } from "./find-command.js";
 import type { CliHost, ProgramName, TerminalScreen } from "./host.js";
 import { runCli } from "./run.js";
 import { StandardInput } from "./standard-input.js";
@@ -76,6 +76,11 @@ const screen: TerminalScreen = {
     return () => process.stdout.off("resize", changed);
   },
 };
+
+/** Undefined if the arguments name no command. */
+export function commandName(args: readonly string[]): string | undefined {
+  return findEntry(rootCommand(host.program), [], args).entry?.name;
+}
 
 export async function main(args: readonly string[]): Promise<void> {
   process.stdout.on("error", (error: NodeJS.ErrnoException) => {

@@ -2,6 +2,7 @@
  * `bin/etcdctl`, `bin/etcdutl` and `bin/quorate` start this file. The build makes it a CommonJS module, which Node.js loads 8 ms
  * faster.
  */
+import { join } from "node:path";
 import { exitOnWrongNode } from "../base/runtime/node-release.js";
 import { settleSignals } from "../base/runtime/signals.js";
 import { findCodeCache, saveCodeCache } from "../server/process/code-cache.js";
@@ -10,6 +11,8 @@ import { withLazyBuiltins } from "./lazy-builtins.js";
 
 /** The build puts the names of all commands here. */
 declare const commandNames: readonly string[];
+/** The commands of the program in the folder `small`. */
+declare const commonCommands: readonly string[];
 
 exitOnWrongNode();
 settleSignals();
@@ -21,6 +24,24 @@ if (env.QUORATE_EXTRA_CA_CERTS !== undefined) {
   delete env.QUORATE_EXTRA_CA_CERTS;
 }
 
+/** `directory` has the program. */
+function load(directory: string, command: string) {
+  const file = join(directory, "main.cjs");
+  const { code, userFile } = findCodeCache(file, command);
+  const script = compileProgram(file, code);
+  const program = runProgram<typeof import("./main.js")>(script, __filename, withLazyBuiltins(require));
+  const isCached = code !== undefined && !script.cachedDataRejected;
+  return { program, script, missingCache: isCached ? undefined : userFile };
+}
+
+/** `command` is a guess, because it may be the value of a flag. Only a program knows the flags. */
+function loadFor(command: string, args: readonly string[]): ReturnType<typeof load> {
+  const small = commonCommands.includes(command) ? load(join(__dirname, "small"), command) : undefined;
+  return small !== undefined && small.program.commandName(args) === command
+    ? small
+    : load(__dirname, command);
+}
+
 /**
  * Each command has a cache with the functions of its first successful run, because all functions would take longer to load than they save.
  * A run that fails or only prints help has used too few of them.
@@ -28,11 +49,9 @@ if (env.QUORATE_EXTRA_CA_CERTS !== undefined) {
 async function runCommand(args: readonly string[]): Promise<void> {
   const isHelp = args.includes("--help") || args.includes("-h");
   const command = isHelp ? "help" : (args.find((argument) => commandNames.includes(argument)) ?? "other");
-  const { code, userFile } = findCodeCache(__filename, command);
-  const script = compileProgram(__filename, code);
-  await runProgram<typeof import("./main.js")>(script, __filename, withLazyBuiltins(require)).main(args);
-  const isCached = code !== undefined && !script.cachedDataRejected;
-  if (userFile !== undefined && !isCached && process.exitCode === 0) await saveCodeCache(userFile, script);
+  const { program, script, missingCache } = loadFor(command, args);
+  await program.main(args);
+  if (missingCache !== undefined && process.exitCode === 0) await saveCodeCache(missingCache, script);
 }
 
 void runCommand(process.argv.slice(2));

@@ -16,15 +16,18 @@ const directory = join(repositoryRoot, "dist/bundle/cli");
 const codeFile = `program-${process.version}-${process.arch}.code`;
 const folder = tempPathForSuite("cli-bundle");
 
-test.each([".", "small"])("V8 accepts the build's code cache in %s, so that a command does not compile what it uses", (part) => {
-  const script = `
+test.each([".", "small"])(
+  "V8 accepts the build's code cache in %s, so that a command does not compile what it uses",
+  (part) => {
+    const script = `
     const [program, cachedData] = process.argv.slice(1).map((name) => fs.readFileSync(name));
     const { cachedDataRejected } = new vm.Script(program.toString(), { cachedData });
     process.stdout.write(String(cachedDataRejected));`;
-  const files = ["program.js", codeFile].map((name) => join(directory, part, name));
-  const text = execFileSync(process.execPath, ["-e", script, ...files], { encoding: "utf8" });
-  expect(text).toBe("false");
-});
+    const files = ["program.js", codeFile].map((name) => join(directory, part, name));
+    const text = execFileSync(process.execPath, ["-e", script, ...files], { encoding: "utf8" });
+    expect(text).toBe("false");
+  },
+);
 
 test("a put without TLS loads none of the slow modules of Node.js, and only the small program", async () => {
   using fake = await startFakeServer({ put: () => newMessage(PutResponse) });
@@ -39,7 +42,9 @@ test("a put without TLS loads none of the slow modules of Node.js, and only the 
   const env = { ...process.env, NODE_OPTIONS: `--require "${preload}"` };
   const loaded = (await promisify(execFile)(etcdctl, args, { env })).stderr.split("\n");
   expect(loaded).toContain("NativeModule net");
-  expect(loaded.filter((name) => /^NativeModule (crypto|tls|http|zlib|child_process)$/.test(name))).toEqual([]);
+  expect(loaded.filter((name) => /^NativeModule (crypto|tls|http|zlib|child_process)$/.test(name))).toEqual(
+    [],
+  );
   expect(loaded.filter((name) => name.endsWith("program.js"))).toEqual([join(directory, "small/program.js")]);
 });
 
