@@ -1,6 +1,6 @@
 /**
  * The file system of the container image: the program, and from a system only what it needs: the C and C++ libraries, a shell
- * and `readlink` for the scripts.
+ * and `readlink` for the scripts, and the name of the distribution, without which a scanner cannot match its packages with advisories.
  */
 import { chmodSync, copyFileSync, cpSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
@@ -47,7 +47,7 @@ function copySystemFiles(binaries, system, target) {
   const folder = dirname(libraries.find((path) => basename(path) === "libc.so.6"));
   libraries.push(...nameServices.map((name) => join(folder, name)).filter(system.fileOf));
   const copies = [
-    ...Object.entries(programs),
+    ...Object.entries({ ...programs, ...system.releaseFiles }),
     ...[...new Set(libraries)].map((path) => [path, system.fileOf(path)]),
   ];
   const place = (path) => {

@@ -1,19 +1,26 @@
-/** The container image as a file, for `docker load`, `podman load` and `skopeo`: an OCI image layout with Docker's list beside it. */
+/**
+ * The container images as files. That of one architecture is laid out as by `docker save`: an OCI image layout with Docker's list beside
+ * it. That of all architectures is an OCI image layout with one image index.
+ */
 import { createHash } from "node:crypto";
-import { createWriteStream, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, createWriteStream, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { readSettings } from "./dockerfile.mjs";
 import { buildImageRoot } from "./image-root.mjs";
 import { gzip, setModes, tar } from "./tar.mjs";
 
-/** Docker's types, because podman takes the health check from no other manifest. All tools that read OCI layouts know them. */
+/** These are OCI's types, because umoci refuses Docker's. */
 const types = {
-  layer: "application/vnd.docker.image.rootfs.diff.tar.gzip",
-  config: "application/vnd.docker.container.image.v1+json",
-  manifest: "application/vnd.docker.distribution.manifest.v2+json",
+  layer: "application/vnd.oci.image.layer.v1.tar+gzip",
+  config: "application/vnd.oci.image.config.v1+json",
+  manifest: "application/vnd.oci.image.manifest.v1+json",
+  index: "application/vnd.oci.image.index.v1+json",
 };
 
-const sha256 = (bytes) => createHash("sha256").update(bytes).digest("hex");
+const nameOf = ({ version }) => `quorate/etcd:${version}`;
+const pathOf = ({ digest }) => `blobs/${digest.replace(":", "/")}`;
+const indexOf = (manifests) => ({ schemaVersion: 2, mediaType: types.index, manifests });
+const layoutBeside = (program) => join(dirname(program), "image");
 
 /** Passes a stream on and adds it to `hash`. */
 const hashing = (hash) =>
@@ -24,56 +31,74 @@ const hashing = (hash) =>
     }
   };
 
+/** Returns the descriptor of the blob. */
+function writeBlob(layout, mediaType, bytes) {
+  const digest = `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
+  const file = join(layout, pathOf({ digest }));
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, bytes);
+  return { mediaType, digest, size: bytes.length };
+}
+
+const writeJsonBlob = (layout, mediaType, value) =>
+  writeBlob(layout, mediaType, Buffer.from(JSON.stringify(value)));
+
+/** Gives the descriptor `image` the release's tag, and packs the layout into `file`. */
+async function packLayout(layout, image, release, file) {
+  const annotations = {
+    "io.containerd.image.name": `docker.io/${nameOf(release)}`,
+    "org.opencontainers.image.ref.name": release.version,
+  };
+  writeFileSync(join(layout, "oci-layout"), JSON.stringify({ imageLayoutVersion: "1.0.0" }));
+  writeFileSync(join(layout, "index.json"), JSON.stringify(indexOf([{ ...image, annotations }])));
+  setModes(layout);
+  // Trivy, Syft and crane look for "manifest.json", and would not find the "./manifest.json" that "." gives.
+  await tar(layout, readdirSync(layout).sort(), release, createWriteStream(file));
+  return [file];
+}
+
 /** `program` is the folder with the program. */
 export async function buildImage(program, release) {
   const { output, version, arch, time } = release;
   const work = dirname(program);
   const root = join(work, "image-root");
   buildImageRoot(program, release.system, root);
-  const layout = join(work, "image");
-  const blobs = join(layout, "blobs/sha256");
-  mkdirSync(blobs, { recursive: true });
-  const write = (mediaType, bytes) => {
-    const digest = sha256(bytes);
-    writeFileSync(join(blobs, digest), bytes);
-    return { mediaType, digest: `sha256:${digest}`, size: bytes.length };
-  };
-  const writeJson = (mediaType, value) => write(mediaType, Buffer.from(JSON.stringify(value)));
-
+  const layout = layoutBeside(program);
   const layerFile = join(work, "layer.tar.gz");
   const unpacked = createHash("sha256");
   await tar(root, ".", release, hashing(unpacked), gzip(release), createWriteStream(layerFile));
-  const layer = write(types.layer, readFileSync(layerFile));
+  const layer = writeBlob(layout, types.layer, readFileSync(layerFile));
   const created = new Date(time * 1000).toISOString();
-  const config = writeJson(types.config, {
+  const platform = { architecture: arch, os: "linux" };
+  const config = writeJsonBlob(layout, types.config, {
     created,
-    architecture: arch,
-    os: "linux",
+    ...platform,
     config: readSettings(readFileSync(join(import.meta.dirname, "../Dockerfile"), "utf8")),
     rootfs: { type: "layers", diff_ids: [`sha256:${unpacked.digest("hex")}`] },
     history: [{ created, created_by: "npm run package" }],
   });
-  const manifest = writeJson(types.manifest, {
+  const manifest = writeJsonBlob(layout, types.manifest, {
     schemaVersion: 2,
     mediaType: types.manifest,
     config,
     layers: [layer],
   });
-  const name = `quorate/etcd:${version}`;
-  const annotations = {
-    "io.containerd.image.name": `docker.io/${name}`,
-    "org.opencontainers.image.ref.name": version,
-  };
-  const pathOf = ({ digest }) => `blobs/${digest.replace(":", "/")}`;
-  const documents = {
-    "oci-layout": { imageLayoutVersion: "1.0.0" },
-    "index.json": { schemaVersion: 2, manifests: [{ ...manifest, annotations }] },
-    "manifest.json": [{ Config: pathOf(config), RepoTags: [name], Layers: [pathOf(layer)] }],
-  };
-  for (const [file, value] of Object.entries(documents))
-    writeFileSync(join(layout, file), JSON.stringify(value));
-  setModes(layout);
+  const forDocker = [{ Config: pathOf(config), RepoTags: [nameOf(release)], Layers: [pathOf(layer)] }];
+  writeFileSync(join(layout, "manifest.json"), JSON.stringify(forDocker));
   const file = join(output, `quorate-${version}-linux-${arch}-image.tar`);
-  await tar(layout, ".", release, createWriteStream(file));
-  return [file];
+  return packLayout(layout, { ...manifest, platform }, release, file);
+}
+
+/** Joins the images that `buildImage` has made of `programs`, so that one tag in a registry serves each architecture. */
+export function buildImageIndex(programs, work, release) {
+  const layout = join(work, "image-index");
+  const manifests = programs.map(layoutBeside).map((image) => {
+    cpSync(join(image, "blobs"), join(layout, "blobs"), { recursive: true });
+    const [{ annotations: _, ...manifest }] = JSON.parse(
+      readFileSync(join(image, "index.json"), "utf8"),
+    ).manifests;
+    return manifest;
+  });
+  const index = writeJsonBlob(layout, types.index, indexOf(manifests));
+  return packLayout(layout, index, release, join(release.output, `quorate-${release.version}-oci.tar`));
 }

@@ -6,8 +6,17 @@ import { download, fieldOf, statusOf } from "./apt.mjs";
 import { architectures } from "./architectures.mjs";
 import { sha256Of } from "./checksum.mjs";
 
-/** gcc-12-base has the licence of the three libraries of GCC. */
-const names = ["coreutils", "dash", "gcc-12-base", "libatomic1", "libc6", "libgcc-s1", "libstdc++6"];
+/** base-files names the distribution, and gcc-12-base has the licence of the three libraries of GCC. */
+const names = [
+  "base-files",
+  "coreutils",
+  "dash",
+  "gcc-12-base",
+  "libatomic1",
+  "libc6",
+  "libgcc-s1",
+  "libstdc++6",
+];
 
 const work = mkdtempSync(join(tmpdir(), "quorate-pins-"));
 try {

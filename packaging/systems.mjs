@@ -1,6 +1,7 @@
 /**
  * The systems from which the image and the archive take their libraries, and the image its shell. Each has:
  * - `shell` and `readlink`: the files of these programs;
+ * - `releaseFiles`: the files that name the distribution and its version, by their paths;
  * - `librariesOf(file)`: the paths at which a program expects its libraries and its loader;
  * - `fileOf(path)`: the file for such a path, or undefined;
  * - `originOf(file)`: the `name`, the dpkg `status` and the `copyright` file of its Debian package, or undefined.
@@ -19,10 +20,17 @@ function listLibraries(loader, program) {
   return [...lines.matchAll(/(?:^\t|=> )(\/.*?) (?=\(0x|=>)/gm)].map(([, path]) => path);
 }
 
+/** Only Debian and its derivatives have the second file. */
+function releaseFilesIn(root) {
+  const paths = ["/etc/os-release", "/etc/debian_version"].filter((path) => existsSync(join(root, path)));
+  return Object.fromEntries(paths.map((path) => [path, realpathSync(join(root, path))]));
+}
+
 /** For `npm run package`, which works on any Linux with glibc. */
 export const hostSystem = () => ({
   shell: realpathSync("/bin/sh"),
   readlink: realpathSync("/usr/bin/readlink"),
+  releaseFiles: releaseFilesIn("/"),
   // The image has no `ld.so.cache`, so its loader would not find a library in a folder that only this host's cache names.
   librariesOf: (program) =>
     listLibraries([architectures[hostArchitecture()].loader, "--inhibit-cache"], program),
@@ -90,6 +98,7 @@ export function pinnedSystem(folder, arch) {
     emulation,
     shell: join(root, "bin/dash"),
     readlink: join(root, "bin/readlink"),
+    releaseFiles: releaseFilesIn(root),
     librariesOf(program) {
       const command = [...emulation, fileOf(loader), "--library-path", folders.join(":")];
       return listLibraries(command, program).map((path) => {

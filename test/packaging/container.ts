@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { chownSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished } from "vitest";
+import { onTestFinished } from "vitest";
 import { type ProcessExit, runToEnd, TestProcess } from "../support/processes/child-process.js";
 import { makeTempDir } from "../support/temp-dir.js";
 import { succeed } from "./project.js";
@@ -29,7 +29,6 @@ export async function unpackImage(file: string, target: string): Promise<Image> 
     join(target, "blobs", digest.replace(":", "/"));
   const json = (path: string) => JSON.parse(readFileSync(path, "utf8"));
   const manifest = json(blob(json(join(target, "index.json")).manifests[0]));
-  expect(manifest.mediaType, "podman takes the health check from no other manifest").toContain("vnd.docker");
   for (const layer of manifest.layers) await succeed(root, "tar", "-xzf", blob(layer));
   return { root, config: json(blob(manifest.config)).config };
 }

@@ -3,7 +3,10 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { makeOnce } from "../support/made-once.js";
 import { runToEnd } from "../support/processes/child-process.js";
+import { buildPackages, findCommit, installSources } from "../support/processes/old-release.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
+import { lastRelease } from "../support/releases.js";
+import { cached } from "../support/tools/debian.js";
 
 export interface Finished {
   readonly code: number | null;
@@ -20,6 +23,11 @@ export async function succeed(cwd: string, command: string, ...args: readonly st
   const { code, output } = await run(cwd, command, ...args);
   if (code !== 0) throw new Error(`${command} ${args.join(" ")} failed:\n${output}`);
   return output;
+}
+
+/** Runs a foreign tool without a network, and with `cwd` as its home. Variables may stand before its name. It needs root. */
+export function runOffline(cwd: string, ...command: readonly string[]): Promise<string> {
+  return succeed(cwd, "unshare", "--net", "env", `HOME=${cwd}`, `XDG_CACHE_HOME=${cwd}`, ...command);
 }
 
 /** Flags of `npm install`. */
@@ -82,5 +90,14 @@ export function allPackages(directory: string, onStart?: (folder: string) => voi
   return sharedFolder(directory, "packages", (folder) => {
     onStart?.(folder);
     return makePackages(folder, "022");
+  });
+}
+
+/** The folder with these packages of the last release. Each list of `kinds` is built once. */
+export function lastReleasePackages(...kinds: readonly string[]): Promise<string> {
+  return cached(`${kinds.join("-")}-${lastRelease.commit}`, async (work, output) => {
+    const commit = findCommit(lastRelease.commit);
+    if ("missing" in commit) throw new Error(commit.missing);
+    await buildPackages(await installSources(commit.hash, work), output, ...kinds);
   });
 }

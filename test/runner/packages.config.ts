@@ -6,7 +6,7 @@ export default defineConfig({
   ...all,
   test: {
     ...all.test,
-    include: ["test/packaging/packages.test.ts", "test/packaging/long/*.check.ts"],
+    include: ["test/packaging/{packages,image-tools}.test.ts", "test/packaging/long/*.check.ts"],
     reporters: ["default", "./test/runner/some-test-ran.mjs"],
   },
 });

@@ -1,6 +1,9 @@
 /** The foreign programs that tests need, and the packages of Debian with them. */
 import { spawnSync } from "node:child_process";
 
+/** The check of `npm run release` needs it too. */
+export const skopeo = { name: "skopeo", packages: "skopeo" };
+
 /** `test` is a shell command that succeeds if the program is there; by default, it only has to be in PATH. */
 const programs = [
   { name: "etcd", packages: "etcd-server" },
@@ -20,6 +23,8 @@ const programs = [
   { name: "runc", packages: "runc" },
   { name: "nft", packages: "nftables" },
   { name: "age", packages: "age" },
+  skopeo,
+  { name: "umoci", packages: "umoci" },
   ...(process.env.QUORATE_LONG_TESTS === "1"
     ? [
         { name: "postgres", packages: "postgresql", test: "ls /usr/lib/postgresql/*/bin/postgres" },

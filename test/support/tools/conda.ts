@@ -10,6 +10,7 @@ const kubernetes = "kubernetes-server=1.34.3";
 const packages = {
   actionlint: "actionlint=1.7.12",
   coredns: "coredns=1.8.4",
+  crane: "crane=0.21.6",
   helm: "kubernetes-helm=4.2.0",
   "kube-apiserver": kubernetes,
   "kube-controller-manager": kubernetes,
@@ -19,6 +20,8 @@ const packages = {
   kubelet: kubernetes,
   minio: "minio-server=2025.01.20.14.49.07",
   "docker-compose": "docker-compose=2.40.1",
+  syft: "syft=1.44.0",
+  trivy: "trivy=0.70.0",
   weed: "seaweedfs=4.18",
 } as const;
 
