@@ -7,10 +7,22 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join, relative } from "node:path";
-import { filesOf, fingerprint, isBuilt, stampFile } from "./built-from.mjs";
+import { fileURLToPath } from "node:url";
 
-const root = dirname(import.meta.dirname);
+const root = fileURLToPath(new URL("..", import.meta.url));
 const output = join(root, "dist");
+
+// npm only warns of an older Node.js, which would fail in the middle of the build, or at the import below.
+const releaseMin = Number(
+  JSON.parse(readFileSync(join(root, "package.json"), "utf8")).engines.node.replace(">=", ""),
+);
+if (Number.parseInt(process.versions.node, 10) < releaseMin) {
+  process.stderr.write(
+    `quorate needs Node.js ${releaseMin} or newer, and ${process.execPath} is ${process.versions.node}.\n`,
+  );
+  process.exit(1);
+}
+const { filesOf, fingerprint, isBuilt, stampFile } = await import("./built-from.mjs");
 
 /** The modules that other programs import. */
 const publicModules = [

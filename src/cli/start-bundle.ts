@@ -3,7 +3,7 @@
  * faster.
  */
 import { join } from "node:path";
-import { exitOnWrongNode } from "../base/runtime/node-release.js";
+import { exitOnWrongNode } from "../base/node-release.js";
 import { settleSignals } from "../base/runtime/signals.js";
 import { findCodeCache, saveCodeCache } from "../server/process/code-cache.js";
 import { compileProgram, runProgram } from "../server/process/load-program.js";

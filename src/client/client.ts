@@ -1,6 +1,7 @@
 /** The client: one connection and one object for each service. */
 import { concatBytes, emptyBytes } from "../base/bytes.js";
 import { KeyPrefix } from "../base/key-prefix.js";
+import { refuseOldNode } from "../base/node-release.js";
 import { connectGrpc } from "../http2/client/client.js";
 import { type BytesLike, toBytes } from "./bytes.js";
 import type { Connection } from "./connection/connection.js";
@@ -225,6 +226,7 @@ export class QuorateClient implements AsyncDisposable {
  * unknown URL scheme, a timeout that is NaN, or a certificate, key or token that cannot be used.
  */
 export function connect(options: ConnectOptions): QuorateClient {
+  refuseOldNode();
   // A program without types may give one endpoint as a string, as npm's `etcd3` allows.
   const endpoints: unknown = options?.endpoints;
   if (!Array.isArray(endpoints) || endpoints.some((endpoint) => typeof endpoint !== "string")) {

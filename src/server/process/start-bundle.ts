@@ -2,9 +2,9 @@
 import { createRequire } from "node:module";
 import { cachedDataVersionTag } from "node:v8";
 import type { Script } from "node:vm";
+import { exitOnWrongNode } from "../../base/node-release.js";
 import { compileEagerly } from "../../base/runtime/eager-compiler.js";
 import { resetHeapLimitFlag } from "../../base/runtime/heap-limit-flag.js";
-import { exitOnWrongNode } from "../../base/runtime/node-release.js";
 import { settleSignals } from "../../base/runtime/signals.js";
 import { discardCodeCache, findCodeCache, saveCodeCache } from "./code-cache.js";
 import { compileProgram, runProgram } from "./load-program.js";
