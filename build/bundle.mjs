@@ -2,12 +2,14 @@
  * The second half of `npm run build`: bundles the programs in `bin/` into a few files. Loading about 300 single modules
  * would take 150 ms of every start. The single modules also stay in dist/, because tests and profiles refer to them.
  */
-import { copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { rootCommand } from "../dist/cli/commands/index.js";
 import { bundleLibrary } from "./bundle-library.mjs";
 import { writeCodeCaches } from "./code-caches.mjs";
-import { build, common, compact, packages } from "./esbuild.mjs";
+import { build, bundledFiles, common, compact } from "./esbuild.mjs";
+import { licenceNotices } from "./licences.mjs";
+import { packageOf } from "./package-of.mjs";
 
 const root = dirname(import.meta.dirname);
 const directory = join(root, "dist/bundle");
@@ -17,6 +19,9 @@ const serverDirectory = join(directory, "server");
 const withRequire = {
   js: 'import { createRequire as requireFrom } from "node:module";\nconst require = requireFrom(import.meta.url);',
 };
+
+/** An older Node.js must be able to parse the files that start a program, because they tell its user to upgrade. */
+const forOldNode = { target: "node18" };
 
 /** `quorate server` loads the bundled server, so that the commands do not contain it a second time. */
 const withoutServer = {
@@ -66,6 +71,7 @@ async function bundleCommands() {
   const commands = ["quorate", "etcdctl", "etcdutl"].flatMap((program) => rootCommand(program).children);
   await build({
     ...common,
+    ...forOldNode,
     entryPoints: ["src/cli/start-bundle.ts"],
     outfile: join(outdir, "main.cjs"),
     define: {
@@ -100,8 +106,8 @@ async function bundleCommands() {
 
 /** The server, the file that starts it, and its threads. */
 async function bundleServer() {
-  for (const [entry, file] of [
-    ["server/process/start-bundle", "main"],
+  for (const [entry, file, options] of [
+    ["server/process/start-bundle", "main", forOldNode],
     ["extensions/dns/dns-worker", "dns-worker"],
   ]) {
     await build({
@@ -111,6 +117,7 @@ async function bundleServer() {
       outfile: join(serverDirectory, `${file}.js`),
       format: "esm",
       banner: withRequire,
+      ...options,
     });
   }
   await bundleProgram({
@@ -139,18 +146,6 @@ async function bundleBackupThread() {
     minifySyntax: true,
     banner: withRequire,
   });
-}
-
-/** Each text once, after the names of its packages. */
-function licencesOf(names) {
-  const namesByText = new Map();
-  for (const name of names) {
-    const read = (file) => readFileSync(join(root, "node_modules", name, file), "utf8");
-    const hasText = existsSync(join(root, "node_modules", name, "LICENSE"));
-    const text = hasText ? read("LICENSE") : JSON.parse(read("package.json")).license;
-    namesByText.getOrInsert(text, []).push(name);
-  }
-  return [...namesByText].map(([text, owners]) => `== ${owners.join(", ")}\n\n${text}\n`).join("\n");
 }
 
 /** The page runs rules of the pure layers, so that they are the same as in the commands. */
@@ -195,7 +190,7 @@ writeCodeCaches({ command: [process.execPath], version: process.version, arch: p
 await bundleBackupThread();
 await bundleLibrary();
 await bundleDashboard();
-const bundled = [...packages].sort();
+const bundled = [...new Set([...bundledFiles].map(packageOf))].sort();
 writeFileSync(join(directory, "packages.json"), `${JSON.stringify(bundled)}\n`);
 // npm does not install most of these packages, so their licences come with the bundles.
-writeFileSync(join(directory, "licences.txt"), licencesOf(bundled));
+writeFileSync(join(directory, "licences.txt"), licenceNotices(root, bundledFiles));

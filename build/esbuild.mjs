@@ -1,4 +1,4 @@
-/** The settings of esbuild that the bundles for Node.js share, and the list of the packages that they contain. */
+/** The settings of esbuild that the bundles for Node.js share, and the list of the foreign files that they contain. */
 import { dirname } from "node:path";
 import { build as buildWithEsbuild } from "esbuild";
 import { packageOf } from "./package-of.mjs";
@@ -16,16 +16,16 @@ export const common = {
 /** Keeps names and short lines for stack traces, but saves a third of the size. */
 export const compact = { minifyWhitespace: true, lineLimit: 120 };
 
-/** The packages that the bundles contain, as paths below `node_modules`. `packaging/` copies their licences, and lists them in the SBOM. */
-export const packages = new Set();
+/** The files in `node_modules` of which the bundles contain code. The licence notices and the SBOM are derived from them. */
+export const bundledFiles = new Set();
 
-/** Runs esbuild, and adds to `packages`. */
+/** Runs esbuild, and adds to `bundledFiles`. */
 export async function build(options) {
   const result = await buildWithEsbuild({ ...options, metafile: true });
-  const names = Object.values(result.metafile.outputs)
+  const files = Object.values(result.metafile.outputs)
     .flatMap(({ inputs }) => Object.entries(inputs))
-    .filter(([, { bytesInOutput }]) => bytesInOutput > 0)
-    .flatMap(([input]) => packageOf(input) ?? []);
-  for (const name of names) packages.add(name);
+    .filter(([file, { bytesInOutput }]) => bytesInOutput > 0 && packageOf(file) !== undefined);
+  // The path can begin elsewhere, because `node_modules` is a link in the copy that `npm run package` builds.
+  for (const [file] of files) bundledFiles.add(file.slice(file.indexOf("node_modules/")));
   return result;
 }

@@ -10,8 +10,9 @@ import {
   readFileSync,
   writeFileSync,
 } from "node:fs";
-import { basename, dirname, join, relative } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { isCodeCacheOfOther } from "../build/code-caches.mjs";
+import { licenceNotices } from "../build/licences.mjs";
 import { packageOf } from "../build/package-of.mjs";
 import { setModes } from "./tar.mjs";
 
@@ -36,13 +37,13 @@ export function collectProgram({ source, modules, node }, target) {
   // `quorate version` names the commit. A build without git has no such file.
   for (const file of ["package.json", "LICENSE", "CHANGELOG.md", "dist/bundle/commit"])
     if (existsSync(join(source, file))) copyFileSync(join(source, file), join(target, file));
-  const packages = copyNativePackages(modules, node, target);
+  const { packages, loaded } = copyNativePackages(modules, node, target);
   // Not stripped: it keeps its pinned checksum, and the host's `strip` cannot change the packages.
   copyFileSync(node.program, join(target, "lib/node"));
   mkdirSync(join(target, "licences/node"), { recursive: true });
   copyFileSync(node.licence, join(target, "licences/node/LICENSE"));
-  copyLicences(modules, packages, join(target, "licences"));
-  copyLicences(source, bundledPackages(source), join(target, "licences"));
+  copyFileSync(join(source, "dist/bundle/licences.txt"), join(target, "licences/bundled-packages.txt"));
+  writeFileSync(join(target, "licences/native-packages.txt"), licenceNotices(modules, loaded));
   setModes(target);
   return packages;
 }
@@ -67,23 +68,10 @@ function copyNativePackages(modules, node, target) {
     mkdirSync(dirname(join(target, file)), { recursive: true });
     copyFileSync(join(modules, file), join(target, file));
   }
-  return names;
+  return { packages: names, loaded };
 }
 
 /** The packages in the bundles, as `build/bundle.mjs` has written them. */
 export function bundledPackages(source) {
   return JSON.parse(readFileSync(join(source, "dist/bundle/packages.json"), "utf8"));
-}
-
-function copyLicences(source, packages, target) {
-  for (const name of packages) {
-    const directory = join(source, "node_modules", name);
-    const found = readdirSync(directory, { recursive: true, withFileTypes: true })
-      .filter((entry) => entry.isFile() && /^(?:licen[cs]e|copying)(?:\.|$)/i.test(entry.name))
-      .map((entry) => relative(directory, join(entry.parentPath, entry.name)));
-    for (const file of found) {
-      mkdirSync(dirname(join(target, name, file)), { recursive: true });
-      copyFileSync(join(directory, file), join(target, name, file));
-    }
-  }
 }
