@@ -1,13 +1,13 @@
 /** Makes the files of a release. release.mjs starts it with the pinned Node.js, in an export of the commit that it may change. */
 import { execFileSync } from "node:child_process";
 import { cpSync, readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { writeCodeCaches } from "../build/code-caches.mjs";
 import { architectures, hostArchitecture } from "./architectures.mjs";
 import { archivedLibrary, buildArchive } from "./archive.mjs";
 import { buildChart } from "./chart.mjs";
 import { buildDebianPackage } from "./debian.mjs";
-import { buildImage } from "./image.mjs";
+import { buildImage, buildImageIndex } from "./image.mjs";
 import { pinnedNode } from "./node.mjs";
 import { buildNpmPackage } from "./npm.mjs";
 import { describe, fillOutput } from "./output.mjs";
@@ -16,7 +16,7 @@ import { Sbom } from "./sbom.mjs";
 import { pinnedSystem } from "./systems.mjs";
 
 const source = dirname(import.meta.dirname);
-const { output, cache, time, isSmall } = JSON.parse(process.argv[2]);
+const { output, cache, time, isSmall, repository } = JSON.parse(process.argv[2]);
 
 /** npm verifies each package by the integrity in the lock file. Without scripts, it compiles nothing. */
 function install(folder, ...flags) {
@@ -38,13 +38,15 @@ function collectFor(node, program) {
   return packages;
 }
 
+const programIn = (work, arch) => join(work, arch, "quorate");
+
 async function makeArchitecture(arch, work, common, sbom) {
   console.log(`collecting the program for ${arch}`);
   const system = pinnedSystem(join(dirname(source), `system-${arch}`), arch);
   const pinned = pinnedNode(cache, architectures[arch].nodeArch);
   const node = { ...pinned, command: [...system.emulation, ...pinned.command] };
   if (arch !== hostArchitecture()) writeCodeCaches(node);
-  const program = join(work, arch, "quorate");
+  const program = programIn(work, arch);
   const packages = [...bundledPackages(source), ...collectFor(node, program)];
   const parts = [sbom.addNode(node), ...sbom.addPackages(packages)];
   const release = { ...common, arch, system };
@@ -56,7 +58,7 @@ async function makeArchitecture(arch, work, common, sbom) {
   sbom.addFile(deb, parts);
   const [image] = await buildImage(program, release);
   sbom.addFile(image, [...parts, ...sbom.addSystem(join(work, arch, "image-root"))]);
-  return [archive, deb, image];
+  return { archive, deb, image };
 }
 
 await fillOutput(output, async (work, finished) => {
@@ -65,12 +67,18 @@ await fillOutput(output, async (work, finished) => {
   execFileSync(process.execPath, [join(source, "build/build.mjs")], { stdio: "inherit" });
   const release = { ...describe(source), output: finished, time, isSmall };
   const sbom = new Sbom(source, release);
-  const files = [];
+  const built = [];
   for (const arch of Object.keys(architectures))
-    files.push(...(await makeArchitecture(arch, work, release, sbom)));
+    built.push(await makeArchitecture(arch, work, release, sbom));
+  const programs = Object.keys(architectures).map((arch) => programIn(work, arch));
+  const [index] = await buildImageIndex(programs, work, release);
+  sbom.addFile(
+    index,
+    built.map(({ image }) => basename(image)),
+  );
   const [chart] = await buildChart(join(work, "quorate"), release);
   sbom.addFile(chart, []);
-  const [npm] = await buildNpmPackage(source, work, release);
+  const [npm] = await buildNpmPackage(source, work, { ...release, repository });
   sbom.addFile(npm, sbom.addPackages(bundledPackages(source)));
-  return [...files, chart, npm, sbom.write()];
+  return [...built.flatMap(Object.values), index, chart, npm, sbom.write()];
 });

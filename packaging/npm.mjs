@@ -1,8 +1,17 @@
 /** The npm package. npm chooses its files, but does not pack them: those bytes would depend on npm's version. */
 import { execFileSync } from "node:child_process";
-import { cpSync, createWriteStream } from "node:fs";
+import { cpSync, createWriteStream, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzip, setModes, tar } from "./tar.mjs";
+
+/** npm accepts a provenance statement only from the repository that package.json names. */
+function nameRepository(file, url) {
+  const manifest = {
+    ...JSON.parse(readFileSync(file, "utf8")),
+    repository: { type: "git", url: `git+${url}.git` },
+  };
+  writeFileSync(file, `${JSON.stringify(manifest, null, 2)}\n`);
+}
 
 /** `source` is a built checkout. */
 export async function buildNpmPackage(source, work, release) {
@@ -11,6 +20,8 @@ export async function buildNpmPackage(source, work, release) {
   const [{ files }] = Object.values(JSON.parse(report));
   const paths = files.map(({ path }) => path);
   for (const path of paths) cpSync(join(source, path), join(work, "package", path));
+  if (release.repository !== undefined)
+    nameRepository(join(work, "package/package.json"), release.repository);
   setModes(join(work, "package"));
   const file = join(release.output, `quorate-${release.version}.tgz`);
   const names = paths.sort().map((path) => join("package", path));

@@ -1,6 +1,7 @@
 /**
- * `npm run release`: makes all files of a release in `dist/release/`, for each architecture. Their bytes depend on the commit alone: the
- * build runs in an export of it, with newly installed packages and the pinned Node.js. docs/reference/packages.md says what the host needs.
+ * `npm run release`: makes all files of a release in `dist/release/`, for each architecture. Their bytes depend only on the commit and the
+ * flags: the build runs in an export of it, with newly installed packages and the pinned Node.js.
+ * docs/reference/packages.md says what the host needs.
  */
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, realpathSync, rmSync } from "node:fs";
@@ -17,10 +18,20 @@ const git = (...args) => execFileSync("git", args, { cwd: root, encoding: "utf8"
 const { values } = parseArgs({
   options: {
     output: { type: "string" },
+    // The sources name no repository, because each fork publishes from its own.
+    repository: { type: "string" },
     // For development: compression takes a third of the time.
     large: { type: "boolean", default: false },
   },
 });
+const { repository } = values;
+if (
+  repository !== undefined &&
+  (URL.parse(repository)?.protocol !== "https:" || /(?:\.git|\/)$/.test(repository))
+)
+  throw new Error(
+    '--repository takes a URL such as https://HOST/OWNER/NAME, without ".git" or "/" at its end',
+  );
 if (git("status", "--porcelain", "--untracked-files=no") !== "")
   throw new Error("a release is made from a commit, and this checkout has changes");
 for (const [arch, { emulator }] of Object.entries(architectures))
@@ -42,7 +53,7 @@ try {
   git("-c", "core.autocrlf=false", "archive", `--output=${source}.tar`, "HEAD");
   execFileSync("tar", ["--extract", "--no-same-owner", `--file=${source}.tar`], { cwd: source });
   const output = chooseOutput(values.output, join(root, "dist/release"));
-  const settings = { output, cache, time, isSmall: !values.large };
+  const settings = { output, cache, time, isSmall: !values.large, repository };
   const { status } = spawnSync(
     program,
     [join(source, "packaging/make-release.mjs"), JSON.stringify(settings)],

@@ -27,7 +27,7 @@ jobs:
             apt-get update
             apt-get install -y --no-install-recommends qemu-user-static
             git config --global safe.directory /source
-            npm run release'
+            npm run release -- --repository "$1"' sh "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
       - uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
         with:
           subject-path: dist/release/*

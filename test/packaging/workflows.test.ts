@@ -14,8 +14,10 @@ test("actionlint finds no fault in the workflows", async () => {
   expect(await succeed(repositoryRoot, await condaTool("actionlint"), ...workflows)).toBe("");
 });
 
-test.each(workflows)("%s names each action by its commit", (file) => {
-  const uses = readFileSync(join(repositoryRoot, file), "utf8").match(/uses: .*/g) ?? [];
+test("the workflows name each action by its commit", () => {
+  const uses = workflows.flatMap(
+    (file) => readFileSync(join(repositoryRoot, file), "utf8").match(/uses: .*/g) ?? [],
+  );
   expect(uses).not.toEqual([]);
   expect(uses.filter((line) => !/@[0-9a-f]{40} # v\d/.test(line))).toEqual([]);
 });

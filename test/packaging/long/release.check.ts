@@ -7,14 +7,14 @@ import { beforeAll, expect, test } from "vitest";
 import { packagedNode } from "../../../packaging/node.mjs";
 import { quorateVersion as version } from "../../../src/base/etcd/version.js";
 // @ts-expect-error: a program of the tests, without types.
-import { emulator, installPackages } from "../../runner/programs.mjs";
+import { emulator, installPackages, skopeo } from "../../runner/programs.mjs";
 import { runToEnd } from "../../support/processes/child-process.js";
 import { repositoryRoot } from "../../support/processes/server-binary.js";
 import { pythonWith } from "../../support/tools/interop-clients.js";
 import { tempDirForAllTests } from "../../support/vitest/fixtures.js";
 import { unpackImage } from "../container.js";
 import { nativeModules, resourcesOf } from "../member-log.js";
-import { packPackage, succeed } from "../project.js";
+import { packPackage, runOffline, succeed } from "../project.js";
 import { type Emulation, emulate, makeArm64Debian } from "./release/arm64.js";
 
 /** Less than the limit of a test or hook, so that a build that hangs shows its output. */
@@ -27,6 +27,8 @@ const filesFor = (arch: string) => ({
 });
 const arm64 = filesFor("arm64");
 const npmPackage = `quorate-${version}.tgz`;
+const imageIndex = `quorate-${version}-oci.tar`;
+const repository = "https://example.com/owner/quorate";
 const sbomName = `quorate-${version}.cdx.json`;
 
 let release: string;
@@ -38,9 +40,9 @@ function newFolder(name: string): string {
 
 /** Builds in a new clone, with `name` in the paths of the clone and of its temporary files. Returns the folder with the results. */
 async function build(name: string, umask: string, env: Readonly<Record<string, string>>): Promise<string> {
-  const script = 'umask "$1" && git clone --quiet "$2" . && npm run release';
+  const script = 'umask "$1" && git clone --quiet "$2" . && npm run release -- --repository "$3"';
   const cwd = newFolder(name);
-  const { code, stderr } = await runToEnd("sh", ["-c", script, "sh", umask, repositoryRoot], {
+  const { code, stderr } = await runToEnd("sh", ["-c", script, "sh", umask, repositoryRoot, repository], {
     cwd,
     env: { ...env, TMPDIR: newFolder(`${name}-tmp`) },
     timeoutMs: buildMsMax,
@@ -51,13 +53,13 @@ async function build(name: string, umask: string, env: Readonly<Record<string, s
 
 const directory = tempDirForAllTests("release");
 beforeAll(async () => {
-  expect(installPackages([emulator]), `apt-get install ${emulator.packages}`).toBe(true);
+  expect(installPackages([emulator, skopeo]), `apt-get install ${emulator.packages} skopeo`).toBe(true);
   release = await build("first", "022", { TZ: "UTC", LC_ALL: "C" });
 });
 
 test("SHA256SUMS covers each file, for both architectures", async () => {
   const programs = [filesFor("amd64"), arm64].flatMap((files) => Object.values(files));
-  const names = [...programs, `quorate-${version}-chart.tgz`, npmPackage, sbomName].sort();
+  const names = [...programs, imageIndex, `quorate-${version}-chart.tgz`, npmPackage, sbomName].sort();
   expect(readdirSync(release).sort()).toEqual(["SHA256SUMS", ...names]);
   const checked = await succeed(release, "env", "LC_ALL=C", "sha256sum", "--check", "SHA256SUMS");
   expect(checked.split("\n")).toEqual(names.map((name) => `${name}: OK`));
@@ -75,6 +77,26 @@ test("the npm package has the files of `npm pack`, which the other tests install
   const { files } = await packPackage(directory.path);
   expect(listed.split("\n").sort()).toEqual(files.map(({ path }) => `package/${path}`).sort());
 });
+
+test("the npm package names its repository, as npm's provenance needs", async () => {
+  const manifest = JSON.parse(await succeed(release, "tar", "-xOf", npmPackage, "package/package.json"));
+  expect(manifest.repository).toEqual({ type: "git", url: `git+${repository}.git` });
+});
+
+test.each(["amd64", "arm64"])(
+  "the index gives a host with %s the image of its architecture",
+  async (arch) => {
+    const inspect = async (file: string) => {
+      const command = ["skopeo", `--override-arch=${arch}`, "inspect", `oci-archive:${join(release, file)}`];
+      const { Architecture, Layers } = JSON.parse(await runOffline(directory.path, ...command));
+      return { Architecture, Layers };
+    };
+    expect(await inspect(imageIndex)).toEqual({
+      ...(await inspect(filesFor(arch).image)),
+      Architecture: arch,
+    });
+  },
+);
 
 interface Component {
   readonly "bom-ref": string;
@@ -106,6 +128,7 @@ print(JsonStrictValidator(SchemaVersion.V1_6).validate_str(open(sys.argv[1]).rea
 test.each(["amd64", "arm64"])("the SBOM names what is in the image for %s", async (arch) => {
   const { image } = filesFor(arch);
   const { root } = await unpackImage(join(release, image), newFolder(`sbom-${arch}`));
+  expect(readFileSync(join(root, "etc/os-release"), "utf8")).toContain('VERSION_ID="12"');
   const program = join(root, "usr/local/lib/quorate");
   const textsOf = (folder: string, isWanted: (name: string) => boolean) =>
     readdirSync(folder, { recursive: true, encoding: "utf8" })
