@@ -25,7 +25,7 @@ const faster = 40;
 const unitMs: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000 };
 
 export async function etcdAlerts(): Promise<readonly Alert[]> {
-  const mixin = join(await goModuleSources("go.etcd.io/etcd/v3@v3.7.1"), "contrib/mixin");
+  const mixin = join(await goModuleSources("go.etcd.io/etcd/v3@v3.7.5"), "contrib/mixin");
   const program = `((import "config.libsonnet") + (import "alerts/alerts.libsonnet")
     + { _config+:: { scrape_interval_seconds: ${faster} } }).prometheusAlerts`;
   return shorter(JSON.parse(await run(await goTool("jsonnet"), ["-J", mixin, "-e", program], mixin)));
