@@ -29,6 +29,9 @@ test.each([
 ])("%s agrees with the code", expectCurrent);
 
 const { version } = JSON.parse(read("package.json")) as { readonly version: string };
+/** In the name of a file, the number ends before "-chart" or "-linux". In kubeadm's tag, the number before "-quorate-" is etcd's. */
+const release =
+  /(?<=quorateVersion = "|quorate\/etcd:|quorate-|^(?:version|appVersion): )\d+\.\d+\.\d+(?:-(?!chart|linux|quorate)[\w.]+)?(?!\d|-quorate-)/gm;
 
 test.each([
   "src/base/etcd/version.ts",
@@ -36,8 +39,10 @@ test.each([
   "examples/kubernetes/quorate.yaml",
   "examples/kubernetes/kubeadm/config.yaml",
   "packaging/chart/Chart.yaml",
+  "packaging/chart/README.md",
+  "docs/start/install.md",
+  "docs/operate/kubernetes.md",
 ])("%s has the release number of package.json", async (file) => {
-  const release = /(?<=quorateVersion = "|quorate\/etcd:|-quorate-|^(?:version|appVersion): )\d[\w.-]*/gm;
   expect(read(file)).toMatch(release);
   await expectCurrent(file, read(file).replace(release, version));
 });
