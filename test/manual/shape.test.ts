@@ -7,6 +7,7 @@ import { projectFiles } from "../support/project-files.mjs";
 
 const pageWordsMax = 1_500;
 const manualWordsMax = 25_000;
+const changelogWordsMax = 3_000;
 
 const read = (page: string): string => readFileSync(join(repositoryRoot, page), "utf8");
 const wordsOf = (page: string): number => read(page).match(/\S+/g)!.length;
@@ -20,6 +21,10 @@ test("the pages for users are short", () => {
   expect(userPages).toContain("docs/start/tutorial.md");
   expect(userPages.filter((page) => wordsOf(page) > pageWordsMax)).toEqual([]);
   expect(userPages.reduce((sum, page) => sum + wordsOf(page), 0)).toBeLessThanOrEqual(manualWordsMax);
+});
+
+test("the changelog is short", () => {
+  expect(wordsOf("CHANGELOG.md")).toBeLessThanOrEqual(changelogWordsMax);
 });
 
 test("the table of contents links to every page", () => {
