@@ -223,7 +223,7 @@ const watchCrowd: Scenario = {
 const upgrade: Scenario<JudgedReport> = {
   name: "upgrade",
   about:
-    "a cluster of an older commit (--from) is upgraded member by member under load: no data lost, no outage",
+    "a cluster of an older commit (--from) is upgraded and rolled back member by member under load: no data lost, no outage",
   run: async ({ binary, rounds, from = lastRelease.commit, log }) => {
     log(`building ${from}`);
     const old = await releaseOf(from);
@@ -232,6 +232,7 @@ const upgrade: Scenario<JudgedReport> = {
       const report = await runUpgrade(binary, {
         old,
         leader: round % 2 === 0 ? "last" : "first",
+        rollsBack: true,
         writesBetween: 150,
         cutLogs: true,
         // An election takes up to two election timeouts of 1 s, and callers give an attempt up after 1 s.

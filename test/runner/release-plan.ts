@@ -23,7 +23,7 @@ const alone: readonly Check[] = [
   ...upgradableReleases.map(({ version, commit }) => ({
     name: `upgrade-${version}`,
     command: scenario(`upgrade --from ${commit}`),
-    shows: "a rolling upgrade from that release loses nothing",
+    shows: "a rolling upgrade from that release and its rollback lose nothing",
     minutes: 1,
     limitMinutes: 10,
   })),

@@ -17,6 +17,8 @@ export interface UpgradeOptions {
   readonly old: ServerBinary;
   /** When the leader is upgraded. */
   readonly leader: "first" | "last";
+  /** Whether the members then return to the old version, under the same load and on the data that the new one has written. */
+  readonly rollsBack?: boolean;
   /** Puts between two steps. The rest of the load goes on meanwhile. */
   readonly writesBetween: number;
   /**
@@ -81,6 +83,10 @@ class UpgradeRun {
     await this.restart(order[2]!, this.binary);
     await load.progress(options.writesBetween);
     await verifyEqualRoles(cluster);
+    if (options.rollsBack) {
+      for (const at of order) await this.restart(at, options.old);
+      await verifyEqualRoles(cluster);
+    }
     const counts = await load.finish();
     const revision = await this.restartAll();
     verifyNoErrors(cluster);

@@ -9,9 +9,9 @@ import { spawnSync } from "node:child_process";
 import { join, resolve } from "node:path";
 import { repositoryRoot } from "../../support/processes/server-binary.js";
 import { makeTempDir } from "../../support/temp-dir.js";
-import { allPackages } from "../project.js";
+import { allPackages, lastReleasePackages } from "../project.js";
 import { kernelRefusal, setupRefusal } from "./rig/host.mjs";
-import { collectParts, lastReleasePackages } from "./rig/parts.js";
+import { collectParts } from "./rig/parts.js";
 
 const refusal = kernelRefusal() ?? setupRefusal();
 if (refusal !== undefined) {
@@ -30,7 +30,7 @@ const tests = [
 const directory = await makeTempDir("chart-parts");
 try {
   const current = resolve(process.env.QUORATE_PACKAGES ?? (await allPackages(directory.path)));
-  const builds = isShort ? { current } : { current, previous: await lastReleasePackages() };
+  const builds = isShort ? { current } : { current, previous: await lastReleasePackages("image", "chart") };
   const env = {
     ...process.env,
     ...(await collectParts(directory.path, builds)),

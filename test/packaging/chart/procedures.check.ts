@@ -11,16 +11,15 @@ const release = forEachTest(() => Release.prepare());
 
 test("the check before an upgrade fails while the first pod is not ready, which a rollout would ignore", async () => {
   const { namespace } = release;
-  const upgrade = /helm upgrade .* --values/;
   await release.install(plain);
   await release.settled(3, plain);
-  await release.typeFromManual(upgrade);
+  await release.typeFromManual("upgrade");
   await namespace.run("kubectl", "set", "image", "pod/quorate-0", "etcd=localhost/missing:1");
   await expect
     .poll(() => namespace.get("statefulsets/quorate", "apis/apps/v1"))
     .toMatchObject({ status: { readyReplicas: 2 } });
   const before = await namespace.run("helm", "history", "quorate");
-  await expect(release.typeFromManual(upgrade)).rejects.toThrow("timed out");
+  await expect(release.typeFromManual("upgrade")).rejects.toThrow("timed out");
   expect(await namespace.run("helm", "history", "quorate")).toBe(before);
 });
 
@@ -29,7 +28,7 @@ test("volumes grow, and no pod restarts", async () => {
   const fields = (kind: string, path: string) =>
     release.namespace.run("kubectl", "get", kind, "-o", `jsonpath={.items[*].${path}}`);
   const pods = await fields("pods", "metadata.uid");
-  await release.typeFromManual(/persistence.size/);
+  await release.typeFromManual("grow the volumes");
   await release.expectWhole(writer);
   const size = "spec.resources.requests.storage";
   expect(await fields("pvc", size)).toBe("16Gi 16Gi 16Gi");
@@ -54,12 +53,12 @@ test("a snapshot of etcd goes into a new release, and a snapshot of that comes o
   const { namespace } = release;
   await saveSnapshotOfEtcd(join(namespace.directory, "backup.db"));
   namespace.writeFile("values.yaml", JSON.stringify({ image: imageOf("current") }));
-  await release.typeFromManual(/< backup.db/);
+  await release.typeFromManual("load a snapshot");
   await release.settled(3, plain);
   expect(await release.exec(2, "etcdctl", "get", "from")).toBe("from\netcd");
 
   await release.exec(0, "etcdctl", "put", "from", "quorate");
-  await release.typeFromManual(/port-forward/);
+  await release.typeFromManual("save a snapshot");
   const status = await namespace.run(
     join(repositoryRoot, "bin/etcdutl"),
     "snapshot",

@@ -1,6 +1,6 @@
 /** If one of these fails, a `helm upgrade` stops writes. */
-import { test } from "vitest";
-import { Release } from "./rig/release.js";
+import { expect, test } from "vitest";
+import { imageOf, Release } from "./rig/release.js";
 import { expectNoGap, rounds } from "./rig/times.js";
 
 test("rollouts do not stop writes [short]", async () => {
@@ -28,5 +28,17 @@ test.each([0, 1, 2])(
       await release.install();
       await release.settled(3);
     });
+    // Each rollout takes two minutes, so only the hardest case is rolled back.
+    if (leader !== 0) return;
+    await release.makeLeader(leader);
+    await expectNoGap(release, `a rollback with the leader ${leader}`, async () => {
+      await release.namespace.run("helm", "rollback", "quorate");
+      await release.settled(3);
+    });
+    const images = ["get", "pods", "--output=jsonpath={.items[*].spec.containers[*].image}"];
+    const { repository, tag } = imageOf("previous");
+    expect((await release.namespace.run("kubectl", ...images)).split(" ")).toEqual(
+      Array(3).fill(`${repository}:${tag}`),
+    );
   },
 );

@@ -4,7 +4,7 @@ import { asRoot, Release } from "./rig/release.js";
 import { expectNoGap } from "./rig/times.js";
 
 async function resize(release: Release, size: number): Promise<void> {
-  await release.typeFromManual("member scale", (commands) =>
+  await release.typeFromManual("resize", (commands) =>
     commands.replace("scale 3", `scale ${size} ${asRoot}`).replace("replicas=3", `replicas=${size}`),
   );
 }

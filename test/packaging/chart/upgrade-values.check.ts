@@ -9,7 +9,7 @@ test("the manual's steps add peer TLS without a gap, and a member is then rebuil
   const extraEnv = ["DIAL", "COMMAND"].map((kind) => ({ name: `ETCDCTL_${kind}_TIMEOUT`, value: "60s" }));
   await release.install({ ...plain, extraEnv });
   await release.settled(3, plain);
-  const steps = async () => void (await release.typeFromManual("tls.peerPlaintext"));
+  const steps = async () => void (await release.typeFromManual("add peer TLS"));
   await expectNoGap(release, "adding peer TLS", steps, plain);
   const { members } = await release.connect(plain).cluster.memberList();
   expect(members.flatMap(({ peerURLs }) => peerURLs).sort()).toEqual(

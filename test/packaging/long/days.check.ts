@@ -11,7 +11,8 @@ import { Application } from "./application.js";
 import { type Day, days } from "./days.js";
 import { expectNoSecrets, hostState, onEach } from "./inspection.js";
 import { type Mistake, mistakes } from "./mistakes.js";
-import { scriptsOf, setUpCluster } from "./pages.js";
+import { setUpCluster } from "./pages.js";
+import { scriptsOf } from "./sections.js";
 import { type Parts, Site, useParts } from "./site.js";
 
 const waitMsMax = 1_000;
@@ -90,7 +91,7 @@ async function live(site: Site, day: Day): Promise<void> {
     lines += linesOf(block!);
     return output;
   };
-  await day.run({ site, application, blocks: scriptsOf(...day.section), type });
+  await day.run({ site, application, blocks: scriptsOf(day.section), type });
   console.log(`${day.title}: ${lines} lines in ${Math.round(typingMs / 1_000)} s`);
   const { writes, lost } = await endApplication(site, application, day);
   expect(lines).toBeLessThanOrEqual(day.linesMax);

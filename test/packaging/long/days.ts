@@ -16,6 +16,7 @@ import {
   stealDirectory,
 } from "./inspection.js";
 import { checkCluster } from "./pages.js";
+import type { Heading } from "./sections.js";
 import type { Site } from "./site.js";
 
 export interface Stage {
@@ -29,15 +30,12 @@ export interface Stage {
 
 export interface Day {
   readonly title: string;
-  readonly section: readonly [page: string, heading: string];
+  readonly section: Heading;
   readonly linesMax: number;
   /** What the day may cost an application. By default, nothing. */
   readonly cost?: "downtime" | "downtime and the newest writes";
   run(stage: Stage): Promise<void>;
 }
-
-const systemd = (heading: string) => ["operate/systemd.md", heading] as const;
-const recovery = (heading: string) => ["recover/recovery.md", heading] as const;
 
 const addressesOf = (hosts: readonly Host[]) => hosts.map(({ address }) => address);
 
@@ -64,7 +62,7 @@ async function expectRetired(hosts: readonly Host[]): Promise<void> {
 function packageDay(title: string, suffix: string): Day {
   return {
     title,
-    section: systemd("Upgrade, or change a setting"),
+    section: "Upgrade, or change a setting",
     linesMax: 2,
     async run({ site, blocks, type }) {
       const version = await deliverPackage(site, suffix);
@@ -78,7 +76,7 @@ function packageDay(title: string, suffix: string): Day {
 
 const renew: Day = {
   title: "renew the certificates",
-  section: systemd("Renew the certificates"),
+  section: "Renew the certificates",
   linesMax: 2,
   async run({ site, application, blocks, type }) {
     const presented = () =>
@@ -107,7 +105,7 @@ const renew: Day = {
 
 const changeSetting: Day = {
   title: "change a setting",
-  section: systemd("Upgrade, or change a setting"),
+  section: "Upgrade, or change a setting",
   linesMax: 2,
   async run({ site, blocks, type }) {
     await type(blocks[1]);
@@ -125,7 +123,7 @@ const changeSetting: Day = {
 
 const replaceHost: Day = {
   title: "replace a host",
-  section: systemd("Change the hosts"),
+  section: "Change the hosts",
   linesMax: 2,
   async run({ site, application, blocks, type }) {
     const [old, [added]] = [await pickLeader(site), await site.addHosts(1)];
@@ -141,7 +139,7 @@ const replaceHost: Day = {
 
 const moveHost: Day = {
   title: "move a host to another address",
-  section: systemd("Change the hosts"),
+  section: "Change the hosts",
   linesMax: 2,
   async run({ site, application, blocks, type }) {
     const ids = "quorate member list | cut -d, -f1,3 | sort";
@@ -157,7 +155,7 @@ const moveHost: Day = {
 
 const growAndShrink: Day = {
   title: "grow from three to five, and back",
-  section: systemd("Change the hosts"),
+  section: "Change the hosts",
   linesMax: 2 + 2,
   async run({ site, application, blocks, type }) {
     const added = await site.addHosts(2);
@@ -177,7 +175,7 @@ const growAndShrink: Day = {
 
 const revoke: Day = {
   title: "an application's key has leaked",
-  section: systemd("Revoke an application's key"),
+  section: "Revoke an application's key",
   linesMax: 2,
   async run({ site, blocks, type }) {
     cpSync(join(site.directory, "apps/app"), join(site.admin.root, "leaked"), { recursive: true });
@@ -207,7 +205,7 @@ const revoke: Day = {
 
 const rotate: Day = {
   title: "rotate all keys",
-  section: systemd("Rotate all keys"),
+  section: "Rotate all keys",
   linesMax: 3,
   async run({ site, application, blocks, type }) {
     // As the manual says after a change of hosts. Earlier days may have replaced all of them.
@@ -232,7 +230,7 @@ async function expectOldBackupsOpen(site: Site): Promise<void> {
 
 const leak: Day = {
   title: "the directory has leaked",
-  section: systemd("Rotate all keys"),
+  section: "Rotate all keys",
   linesMax: 3,
   cost: "downtime",
   async run({ site, application, blocks, type }) {
@@ -246,7 +244,7 @@ const leak: Day = {
 
 const loseDirectory: Day = {
   title: "the directory is lost",
-  section: recovery("The directory is lost"),
+  section: "The directory is lost",
   linesMax: 3,
   async run({ site, application, blocks, type }) {
     const expectUseless = await stealDirectory(site);
@@ -264,7 +262,7 @@ const loseDirectory: Day = {
 
 const loseHosts: Day = {
   title: "all hosts are lost, and the new ones have other addresses",
-  section: recovery("All hosts are lost"),
+  section: "All hosts are lost",
   linesMax: 3,
   cost: "downtime and the newest writes",
   async run({ site, application, blocks, type }) {

@@ -2,10 +2,9 @@
 import { cpSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { buildPackages, findCommit, installSources } from "../../support/processes/old-release.js";
-import { lastRelease } from "../../support/releases.js";
 import { leaveOut } from "../../support/vitest/leave-out.js";
 import { rootRefusal } from "../debian-root.js";
+import { lastReleasePackages } from "../project.js";
 import { Application } from "./application.js";
 import { makeBrokenPackage } from "./deliveries.js";
 import {
@@ -18,10 +17,11 @@ import {
   onEach,
   stealDirectory,
 } from "./inspection.js";
-import { checkCluster, scriptsOf, setUpCluster } from "./pages.js";
+import { checkCluster, setUpCluster } from "./pages.js";
+import { scriptsOf } from "./sections.js";
 import { type Parts, Site, useParts } from "./site.js";
 
-const firstDay = scriptsOf("operate/systemd.md", "Set it up")[0]!.trim().split("\n");
+const firstDay = scriptsOf("Set it up")[0]!.trim().split("\n");
 const directoryState = "find ~/cluster -type f | sort | xargs sha256sum";
 
 async function expectDryRun(site: Site, flags: string): Promise<void> {
@@ -85,7 +85,7 @@ async function failures(parts: Parts): Promise<void> {
 
   await site.members[1]!.powerOff();
   site.members = site.members.with(1, await site.addHost(site.newAddress()));
-  await site.admin.run(scriptsOf("operate/systemd.md", "Change the hosts")[0]!);
+  await site.admin.run(scriptsOf("Change the hosts")[0]!);
   await site.expectHealthy();
   expect((await application.end()).lost).toEqual([]);
 }
@@ -104,7 +104,7 @@ async function restores(parts: Parts): Promise<void> {
   );
   expect(failed).toMatchObject({ code: 1, stdout: expect.stringContaining("99999") });
   await expectNoSecrets(site);
-  await admin.run(scriptsOf("recover/recovery.md", "All hosts are lost")[0]!);
+  await admin.run(scriptsOf("All hosts are lost")[0]!);
   await site.expectHealthy();
   await expectNoSecrets(site);
   await expectBackupsOpenWith(site, "backup-key.txt");
@@ -137,12 +137,43 @@ async function restores(parts: Parts): Promise<void> {
   await site.expectHealthy();
 }
 
-async function takeover(parts: Parts): Promise<void> {
-  const found = findCommit(lastRelease.commit);
-  if ("missing" in found) throw new Error(found.missing);
+/** Hosts whose admin also has the Debian package of the last release, in /old. */
+async function siteWithLastRelease(parts: Parts): Promise<Site> {
+  const old = await lastReleasePackages("deb");
   const site = await Site.startForTest(parts, 3);
-  const oldPackages = join(site.admin.root, "old");
-  await buildPackages(await installSources(found.hash, site.network.folder), oldPackages, "deb");
+  cpSync(old, join(site.admin.root, "old"), { recursive: true });
+  return site;
+}
+
+async function rollback(parts: Parts): Promise<void> {
+  const site = await siteWithLastRelease(parts);
+  const deliver = (folder: string) => site.admin.run(`rm ~/quorate_*.deb; cp ${folder}/*.deb ~`);
+  await site.admin.run("mkdir /new; cp quorate_*.deb /new");
+  await deliver("/old");
+  await setUpCluster(site);
+  await site.admin.run("quorate setup app writer");
+  for (const folder of ["/new", "/old", "/new"]) {
+    const application = await Application.start(site);
+    const before = await onEach(site.members, invocation);
+    await deliver(folder);
+    console.log(await site.admin.run(scriptsOf("Upgrade, or change a setting")[0]!));
+    // Before a release, both packages have the same version, so only their files differ.
+    const program = "usr/lib/quorate/dist/bundle/server/program.js";
+    const wanted = await site.admin.run(
+      `dpkg-deb --fsys-tarfile ${folder}/*.deb | tar -xO ./${program} | sha256sum`,
+    );
+    expect(await onEach(site.members, `sha256sum </${program}`)).toEqual(site.members.map(() => wanted));
+    expect((await onEach(site.members, invocation)).filter((id) => before.includes(id))).toEqual([]);
+    await site.expectHealthy();
+    const { writes, lost, errors, waitMs } = await application.end();
+    console.log(`${folder}: ${writes.length} writes, ${errors.length} repeated, longest wait ${waitMs} ms`);
+    expect(lost).toEqual([]);
+    await expectBackupsOpenWith(site, "backup-key.txt");
+  }
+}
+
+async function takeover(parts: Parts): Promise<void> {
+  const site = await siteWithLastRelease(parts);
   await site.admin.run(`dpkg -i /old/*.deb; ${firstDay[1]}; ${firstDay[2]}; quorate setup apply --package /old/*.deb
     ${firstDay.slice(-2).join("\n")}; cd cluster; source admin.env
     # As a release without apply has left it.
@@ -152,7 +183,7 @@ async function takeover(parts: Parts): Promise<void> {
   const broken = await makeBrokenPackage(site);
   await site.admin.run("dpkg -i ../quorate_*.deb");
   await expectOneUndo(site, `quorate setup apply --package ${broken}`, /a broken build/);
-  const upgraded = await site.admin.run(scriptsOf("operate/systemd.md", "Upgrade, or change a setting")[0]!);
+  const upgraded = await site.admin.run(scriptsOf("Upgrade, or change a setting")[0]!);
   expect(upgraded).toMatch(/can be deleted:\n.*10\.0\.0\.1 on 10\.0\.0\.1/s);
   await site.expectHealthy();
   await expectNoChange(site, "quorate setup apply", 0, /./);
@@ -168,7 +199,7 @@ async function takeover(parts: Parts): Promise<void> {
 
 /** One round of "Without SSH". This machine brings the files. */
 async function installByHand(site: Site): Promise<void> {
-  const [install] = scriptsOf("operate/systemd.md", "Without SSH");
+  const [install] = scriptsOf("Without SSH");
   const file = readdirSync(site.parts.packages).find((name) => name.endsWith(".deb"))!;
   for (const host of site.members) {
     cpSync(join(site.parts.packages, file), join(host.root, "root", file));
@@ -204,6 +235,7 @@ const checks = {
   "a dry run, missing rights, an unknown host key, a second admin and an old copy change nothing": refusals,
   "a lost host is rebuilt or replaced": failures,
   "a failed restore leaves no key, and old hosts that return stop serving": restores,
+  "apply upgrades from the last release, rolls back and upgrades again, and loses no write": rollback,
   "apply takes over the hosts and the directory of the last release": takeover,
   "the folders set up a cluster and rotate its keys without SSH": withoutSsh,
 };

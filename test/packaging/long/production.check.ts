@@ -10,64 +10,12 @@ import { expect, test } from "vitest";
 import { condaTool } from "../../support/tools/conda.js";
 import { leaveOut } from "../../support/vitest/leave-out.js";
 import { rootRefusal } from "../debian-root.js";
-import { days } from "./days.js";
 import type { Host } from "./hosts.js";
 import { expectNoSecrets } from "./inspection.js";
-import { type Block, scriptsOf, sectionsOf, typeBlocks } from "./pages.js";
+import { typeBlocks } from "./pages.js";
+import { composeBlocks, systemdBlocks } from "./production-blocks.js";
+import { scriptsOf } from "./sections.js";
 import { Site, useParts } from "./site.js";
-
-const [systemdPage, composePage, recoveryPage] = [
-  "operate/systemd.md",
-  "operate/compose.md",
-  "recover/recovery.md",
-];
-const withoutSsh = "Without SSH";
-const composeKeys = "Revoke or rotate keys";
-const daySections = days.map(({ section: [, heading] }) => heading);
-
-/** Each drill of the page on recovery, with the section that recovers from it. */
-const drills = [
-  ["Delete a key", "Return to an earlier state"],
-  ["Erase one member", "One member loses its disk"],
-  ["Erase two members", "Two members lose their disks"],
-  ["Erase all members", "All members lose their disks"],
-] as const;
-
-/** The blocks of a page, without those of these sections. */
-function otherBlocks(page: string, ...leftOut: readonly string[]): readonly Block[] {
-  return [...sectionsOf(page)]
-    .filter(([heading]) => !leftOut.includes(heading))
-    .flatMap(([, blocks]) => blocks);
-}
-
-/** The check of the backups, and then each drill and its recovery. The blocks of a section in `own` come before those for systemd. */
-function drillBlocks(own: ReadonlyMap<string, readonly Block[]> = new Map()): readonly Block[] {
-  expect(otherBlocks(recoveryPage, ...drills.flat(), ...daySections), "blocks that nothing types").toEqual(
-    [],
-  );
-  const sections = sectionsOf(recoveryPage);
-  const recoveries = drills.flatMap(([drill, recovery]) => [
-    ...sections.get(drill)!,
-    ...(own.get(recovery) ?? []),
-    ...sections.get(recovery)!,
-  ]);
-  return [...sectionsOf("recover/backup.md").get("Check the backups")!, ...recoveries];
-}
-
-function systemdBlocks(): readonly Block[] {
-  return [...otherBlocks(systemdPage, withoutSsh, ...daySections), ...drillBlocks()];
-}
-
-function composeBlocks(): readonly Block[] {
-  const named = (text: string): string => text.replaceAll("10.0.0.", "m");
-  return [
-    ...otherBlocks(composePage, composeKeys, ...drills.flat()),
-    ...drillBlocks(sectionsOf(composePage)).map(({ script, shown }) => ({
-      script: named(script),
-      shown: shown && named(shown),
-    })),
-  ];
-}
 
 async function startDocker({ admin }: Site): Promise<void> {
   const plugin = join(admin.root, "usr/lib/docker/cli-plugins/docker-compose");
@@ -78,7 +26,7 @@ async function startDocker({ admin }: Site): Promise<void> {
 }
 
 async function changeComposeKeys({ admin }: Site): Promise<void> {
-  const [revoke, ...rotate] = scriptsOf(composePage, composeKeys);
+  const [revoke, ...rotate] = scriptsOf("Revoke or rotate keys");
   // With the present CA, so that only the members can refuse.
   const isAdmitted = async (pair: string): Promise<boolean> => {
     const get = `quorate get app/greeting --endpoints=https://m1:2379 --cacert ca.crt --cert ${pair}.crt --key ${pair}.key`;

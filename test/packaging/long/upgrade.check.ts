@@ -1,4 +1,4 @@
-/** A cluster rolls from the archive of an earlier release to the one of this checkout. */
+/** A cluster rolls from the archive of an earlier release to the one of this checkout, and back. */
 
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -11,7 +11,7 @@ import { tempDirForEachTest } from "../../support/vitest/fixtures.js";
 const directory = tempDirForEachTest("releases");
 
 test.each(upgradableReleases)(
-  "operators replace the archive of $version member by member, and lose nothing",
+  "operators replace the archive of $version member by member, roll back, and lose nothing",
   async ({ commit }) => {
     const found = findCommit(commit);
     if ("missing" in found) throw new Error(found.missing);
@@ -20,6 +20,7 @@ test.each(upgradableReleases)(
     const report = await runUpgrade(current, {
       old,
       leader: "last",
+      rollsBack: true,
       writesBetween: 10,
       cutLogs: false,
       callMsMax: 30_000,

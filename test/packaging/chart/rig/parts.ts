@@ -3,11 +3,9 @@ import { createHash } from "node:crypto";
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { run } from "../../../support/made-once.js";
-import { buildPackages, findCommit, installSources } from "../../../support/processes/old-release.js";
 import { repositoryRoot } from "../../../support/processes/server-binary.js";
-import { lastRelease } from "../../../support/releases.js";
 import { condaTool } from "../../../support/tools/conda.js";
-import { cached, unpackedPackages } from "../../../support/tools/debian.js";
+import { unpackedPackages } from "../../../support/tools/debian.js";
 import { controllers } from "./host.mjs";
 
 const condaPrograms = [
@@ -42,15 +40,6 @@ export async function collectParts(
     IMAGES: images,
     QUORATE_CHARTS: charts,
   };
-}
-
-/** The folder with the image and the chart of the last release. */
-export function lastReleasePackages(): Promise<string> {
-  return cached(`chart-${lastRelease.commit}`, async (work, output) => {
-    const commit = findCommit(lastRelease.commit);
-    if ("missing" in commit) throw new Error(commit.missing);
-    await buildPackages(await installSources(commit.hash, work), output, "image", "chart");
-  });
 }
 
 /** The process that holds the namespaces of a pod. */

@@ -1,11 +1,11 @@
 /** A release of the chart in a namespace of its own, as its operator sees it. */
-import { readFileSync, rmSync } from "node:fs";
+import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { type ConnectOptions, connect, type QuorateClient } from "quorate/client";
 import { expect, onTestFinished } from "vitest";
 import { type Authority, type KeyPair, makeAuthority } from "../../../support/certificates/certificates.js";
-import { repositoryRoot } from "../../../support/processes/server-binary.js";
 import { containerOf, freeze, Namespace } from "./namespace.js";
+import { commandsFor, type Procedure } from "./procedures.js";
 import { callOptions, Writer } from "./writer.js";
 
 const root = { user: "root", password: "password-of-the-test" };
@@ -81,14 +81,9 @@ export class Release {
     );
   }
 
-  /** Runs the block of commands in the manual or the chart's README that matches `words`. */
-  typeFromManual(words: string | RegExp, edit = (commands: string) => commands): Promise<string> {
-    const page = ["docs/operate/kubernetes.md", "packaging/chart/README.md"]
-      .map((path) => readFileSync(join(repositoryRoot, path), "utf8"))
-      .join("");
-    const blocks = page.match(/(?<=```sh\n)[^`]*/g)!.filter((block) => block.match(words));
-    expect(blocks).toHaveLength(1);
-    const commands = blocks[0]!.replaceAll(/quorate-\S+-chart\.tgz/g, chartOf("current"));
+  /** Runs a block of commands of the manual or the chart's README. */
+  typeFromManual(procedure: Procedure, edit = (commands: string) => commands): Promise<string> {
+    const commands = commandsFor(procedure).replaceAll(/quorate-\S+-chart\.tgz/g, chartOf("current"));
     return this.namespace.run("bash", "-ec", edit(commands));
   }
 
