@@ -2,6 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { mkdir, rm, writeFile } from "node:fs/promises";
+import { machine } from "node:os";
 import { join } from "node:path";
 import { build } from "esbuild";
 import { cacheDirectory, fingerprint, makeOnce, run } from "../made-once.js";
@@ -79,7 +80,10 @@ export async function buildPackages(
 ): Promise<void> {
   const program = [process.execPath, join(source, "packaging/main.mjs")];
   // The time of the files. Only a clone knows that of its commit.
-  await run("env", ["SOURCE_DATE_EPOCH=0", ...program, "--large", `--output=${output}`, ...kinds], source);
+  const time = "SOURCE_DATE_EPOCH=0";
+  // 0.7.0 copies each library to the path where this host finds it. The loader in its image would not look in a folder such as /opt.
+  const libraries = `LD_LIBRARY_PATH=/lib/${machine()}-linux-gnu`;
+  await run("env", [time, libraries, ...program, "--large", `--output=${output}`, ...kinds], source);
 }
 
 /** Makes the archive of a checkout, and returns the server in it. */
