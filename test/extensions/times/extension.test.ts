@@ -39,7 +39,7 @@ test("each change is saved, and no timer runs on an idle member", async () => {
   await hooks.ready!();
   await expectSaved();
   header.revision++;
-  instance.turned!({ isApplying: true } as Effects);
+  instance.turned!({ isApplying: true } as Effects, vi.fn());
   await expectSaved();
   await hooks.close!();
 });
