@@ -31,6 +31,8 @@ export class Cluster extends Run<SimOptions> {
   degraded = 0;
   /** In appends to all followers. Without repetitions, each entry counts twice. */
   entriesSent = 0;
+  /** The term of the last election that no leader asked for. A leader with a slow disk transfers its leadership on purpose. */
+  electionTerm = 0;
 
   constructor(flood: OverloadOptions) {
     const options = optionsOf(flood.seed, {
@@ -51,6 +53,8 @@ export class Cluster extends Run<SimOptions> {
       leaseChecks: {
         sent: (message) => {
           if (message.type === "MsgApp") this.entriesSent += message.entries.length;
+          if (message.type === "MsgVote" && !message.forced)
+            this.electionTerm = Math.max(this.electionTerm, message.term);
         },
       },
       started: (process) => this.countDegradations(process),

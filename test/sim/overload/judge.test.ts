@@ -16,7 +16,13 @@ function burst(count: number, { fromMs = 0, waitMs = 0, stepMs = 0, failed = 0 }
 
 /** The cluster can serve 100 calls a second. */
 function seen(calls: readonly (readonly SeenCall[])[], leases: Partial<Seen> = {}): Seen {
-  return { calls, capacities: calls.map(() => 100), leasesLost: 0, deadLeaseMs: 3_000, ...leases };
+  return {
+    calls,
+    capacities: calls.map(() => 100),
+    leasesLost: 0,
+    deadLeaseMs: 3_000,
+    ...leases,
+  };
 }
 
 function found(withRules: Seen, without: Seen): string[] {
@@ -51,9 +57,15 @@ describe("under any load", () => {
 
   test.for([
     [{ leasesLost: 1 }, "lost lease"],
+    [{ isLeaderLost: true }, "lost leader"],
     [{ deadLeaseMs: 4_001 }, "late expiry"],
   ] as const)("%o is a harm", ([leases, harm]) => {
     expect(found(seen([light, collapsed], leases), seen([light, collapsed]))).toEqual([harm]);
+  });
+
+  test("a lease and a leader that are also lost without the rules are no harm", () => {
+    const lost = seen([light, collapsed], { leasesLost: 1, isLeaderLost: true });
+    expect(found(lost, lost)).toEqual([]);
   });
 });
 
@@ -105,24 +117,26 @@ test.for([[[]], [[light, []]]])("a run in which a client made no call cannot be 
   expect(() => harmsOf(seen(calls!), seen(calls!))).toThrow("nothing to judge");
 });
 
-// In the case of seed 738, large values share the cluster with small ones.
 test.for([
-  // The harm in each timing: none, one of a named limit, or another one.
+  // The harm in each timing: none, a small share (x), a lost lease (l), or an election (e).
   ["-", false, "harmless"],
   ["---", true, "harmless"],
   ["-xxx", true, "harmed"],
   ["x-x-x", false, "harmed"],
   ["xx---", false, "chance"],
-  ["lll", false, "limit"],
-  ["llxxx", false, "harmed"],
+  ["l---", false, "lost"],
+  ["e---", false, "chance"],
+  ["xxe-", false, "harmed"],
+  ["xeee", false, "lost"],
 ] as const)("the timings %s of a case (suspect: %s) are %s", async ([timings, isSuspect, kind]) => {
   const harms: Record<string, Harm[]> = {
     "-": [],
-    l: [{ kind: "share", client: 2, text: "" }],
-    x: [{ kind: "lost lease", client: undefined, text: "" }],
+    x: [{ kind: "share", client: 2, text: "" }],
+    l: [{ kind: "lost lease", client: undefined, text: "" }],
+    e: [{ kind: "lost leader", client: undefined, text: "" }],
   };
   let count = 0;
   const compare = async () => ({ harms: harms[timings[count++]!]!, text: "" });
-  expect((await verdictOf(loadCaseOf(738), compare, { isSuspect })).kind).toBe(kind);
+  expect((await verdictOf(loadCaseOf(1), compare, { isSuspect })).kind).toBe(kind);
   expect(count).toBe(timings.length);
 });

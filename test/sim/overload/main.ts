@@ -39,7 +39,7 @@ const flags = readFlags(import.meta.url, [...numberFlags, "at", "case"], ["overl
 if (flags.case !== undefined) {
   const { kind, text } = await judgeCase(Number(flags.case), { isSuspect: true });
   console.log(`${text}\nverdict: ${kind}`);
-  process.exit(kind === "harmed" ? 1 : 0);
+  process.exit(kind === "harmed" || kind === "lost" ? 1 : 0);
 }
 
 const at = nameIn(flags.at, ["all", "follower", "leader"]) ?? usualFlood.at;

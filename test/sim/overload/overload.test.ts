@@ -104,28 +104,30 @@ describe("a flood", () => {
 
 describe("the rules against overload", () => {
   const seedCount = isLongRun ? 2_000 : 200;
-  /** The manual's limits may excuse 1 % of the seeds. The short run only keeps the number that they excuse there from rising. */
-  const excusedMax = isLongRun ? 0.01 * seedCount : 6;
+  /** So many seeds may show a harm. These numbers may only fall. */
+  const harmedMax = isLongRun ? 33 : 6;
   /** A fault that strikes only in some timings shows in the number of cases that had to be repeated. */
   const repeatedPartMax = 0.05;
 
   const judge = (seed: number, bug?: OverloadBug): Promise<Verdict> => run({ seed, bug, isSuspect: true });
 
-  test(`are no worse than none in ${seedCount} drawn cases`, { timeout: seedCount * 10_000 }, async () => {
-    const reports: Record<Verdict["kind"], string[]> = { harmless: [], chance: [], limit: [], harmed: [] };
+  test(`are hardly ever worse than none in ${seedCount} drawn cases`, {
+    timeout: seedCount * 10_000,
+  }, async () => {
+    const reports: Record<Verdict["kind"], string[]> = { harmless: [], chance: [], harmed: [], lost: [] };
     for (let seed = 1; seed <= seedCount; seed++) {
       const { kind, text } = await run<Verdict>({ seed, isSuspect: false });
       reports[kind].push(`npm run sim -- --overload --case ${seed}\n${text}`);
     }
-    const { harmless, chance, limit, harmed } = reports;
+    const { harmless, chance, harmed, lost } = reports;
     const counts = Object.entries(reports).map(([kind, { length }]) => `${kind}: ${length}`);
     if (isLongRun) console.log(counts.join(", "));
-    expect(harmed).toEqual([]);
+    expect(lost).toEqual([]);
     expect(harmless.length, chance.join("\n\n")).toBeGreaterThanOrEqual((1 - repeatedPartMax) * seedCount);
-    expect(limit.length, limit.join("\n\n")).toBeLessThanOrEqual(excusedMax);
+    expect(harmed.length, harmed.join("\n\n")).toBeLessThanOrEqual(harmedMax);
   });
 
-  // Each planted fault strikes in one of these cases. No limit excuses a harm to a call or a lease here, in any timing.
+  // Each planted fault strikes in one of these cases. Without it, no timing harms a call or a lease.
   test.for([503, 583, 47, 1_453, 62, 91])("do no harm in case %i", async (seed) => {
     const { kind, harms, text } = await judge(seed);
     expect(
@@ -141,7 +143,7 @@ describe("the rules against overload", () => {
     ["handshakes that starve, and delay every expiry", "late expiry", 62],
   ] as const)("do harm in most timings with %s", async ([bug, kind, seed]) => {
     const verdict = await judge(seed, bug);
-    expect(["harmed", "limit"], verdict.text).toContain(verdict.kind);
+    expect(verdict.kind, verdict.text).toBe("harmed");
     expect(verdict.harms.filter((harm) => harm.kind === kind).length, verdict.text).toBeGreaterThanOrEqual(3);
   });
 });

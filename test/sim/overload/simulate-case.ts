@@ -85,6 +85,7 @@ class SimulatedCase implements CaseCluster {
 
   run(): Seen {
     let seen: Seen | undefined;
+    const { electionTerm } = this.cluster;
     const play = async (): Promise<void> => {
       for (const [lease, holder] of this.holders.entries()) {
         const grant = encodeLeaseGrant({ id: idOf(lease), ttlSeconds: leaseTtlMs / 1_000 });
@@ -95,7 +96,7 @@ class SimulatedCase implements CaseCluster {
     this.cluster.scheduler.after(0, undefined, () => void play());
     this.cluster.runUntil(runUsMax, () => seen !== undefined);
     if (seen === undefined) throw new Error(`a call or a dead lease never ended: ${this.cluster.describe()}`);
-    return seen;
+    return { ...seen, isLeaderLost: this.cluster.electionTerm > electionTerm };
   }
 
   capacityOf(client: number): number {

@@ -1,7 +1,7 @@
 /**
  * Compares what the clients of one case saw with and without the rules against overload. The rules must never be worse than none:
  *
- * 1. Under any load, a light client fails no more calls and waits not clearly longer. No lease is lost, and no dead lease ends later.
+ * 1. Under any load, a light client fails no more calls and waits not clearly longer. No lease or leader is lost, and no dead lease ends later.
  * 2. Under a load that the cluster serves without the rules, that also holds for a heavy client without a heavy rival.
  * 3. Heavy rivals share, so one of them may wait longer. But under such a load no time is wasted. By each second, each has had 70 % of the
  *    lesser of its work without the rules and its equal share of all work without them. The cluster has done 70 % of its total.
@@ -21,8 +21,8 @@ const clearly = { factor: 1.5, waitMs: 250, expiryMs: 1_000 } as const;
 const chance = { failedPart: 0.02, failedCalls: 2, workSeconds: 0.1 } as const;
 
 export interface Harm {
-  readonly kind: "failures" | "wait" | "lost lease" | "late expiry" | "share" | "total";
-  /** Undefined for a lease, and for the cluster's total. */
+  readonly kind: "failures" | "wait" | "lost lease" | "lost leader" | "late expiry" | "share" | "total";
+  /** Undefined for a lease, for the leader, and for the cluster's total. */
   readonly client: number | undefined;
   readonly text: string;
 }
@@ -35,7 +35,7 @@ export function harmsOf(withRules: Seen, without: Seen): Harm[] {
     throw new Error("nothing to judge: each client must have made a call in both runs");
   const heavy = clients.filter((client) => !isLight(client, runs));
   const isServed = without.leasesLost === 0 && failedOf(without.calls.flat()) === 0;
-  const harms = leaseHarms(withRules, without);
+  const harms = livenessHarms(withRules, without);
   for (const client of clients) {
     if (!heavy.includes(client)) harms.push(...callHarms(client, 0, withRules, without));
     else if (isServed) {
@@ -63,10 +63,13 @@ function callHarms(client: number, fromMs: number, withRules: Seen, without: See
   ];
 }
 
-function leaseHarms(withRules: Seen, without: Seen): Harm[] {
+function livenessHarms(withRules: Seen, without: Seen): Harm[] {
   const lateMs = clearly.factor * Math.max(0, without.deadLeaseMs - leaseTtlMs) + clearly.expiryMs;
   return [
     ...above("lost lease", undefined, withRules.leasesLost, without.leasesLost),
+    ...(withRules.isLeaderLost && !without.isLeaderLost
+      ? [harm("lost leader", undefined, "in an election")]
+      : []),
     ...above("late expiry", undefined, withRules.deadLeaseMs, leaseTtlMs + lateMs),
   ];
 }
@@ -137,12 +140,13 @@ function meanWaitMs(calls: readonly SeenCall[]): number {
   return calls.reduce((sum, { startedMs, endedMs }) => sum + endedMs - startedMs, 0) / calls.length;
 }
 
-export function describeSeen({ calls, leasesLost, deadLeaseMs }: Seen): string {
+export function describeSeen({ calls, leasesLost, isLeaderLost, deadLeaseMs }: Seen): string {
   const clients = calls.map(
     (own) => `${failedOf(own)} of ${own.length} failed, ${Math.round(meanWaitMs(own))} ms`,
   );
   return [
     ...clients,
     `${leasesLost} leases lost, the dead one ends after ${Math.round(deadLeaseMs)} ms`,
+    ...(isLeaderLost ? ["the leader is lost"] : []),
   ].join(" | ");
 }

@@ -38,6 +38,8 @@ export interface Seen {
   readonly calls: readonly (readonly SeenCall[])[];
   readonly capacities: readonly number[];
   readonly leasesLost: number;
+  /** True after an election that no leader asked for. Absent for real processes, whose terms do not tell it from a transfer. */
+  readonly isLeaderLost?: boolean;
   /** The time from the dead holder's last keep-alive to the end of its lease. */
   readonly deadLeaseMs: number;
 }

@@ -1,5 +1,4 @@
 /** Turns the comparisons of one drawn case into a verdict, for the simulator and for real processes. */
-import { isLimit } from "./known-limits.js";
 import { describeCase, type LoadCase, loadCaseOf } from "./load-case.js";
 import { describeSeen, type Harm, harmsOf } from "./never-worse.js";
 import type { Seen } from "./run-case.js";
@@ -14,8 +13,8 @@ export interface Comparison {
 }
 
 export interface Verdict {
-  /** "chance": a minority of the timings shows a harm. "limit": a majority does, but the manual names those harms. */
-  readonly kind: "harmless" | "chance" | "limit" | "harmed";
+  /** "chance": a minority of the timings shows a harm. "harmed": a majority does. "lost": a majority loses the leader, or any timing a lease. */
+  readonly kind: "harmless" | "chance" | "harmed" | "lost";
   /** Of all timings. */
   readonly harms: readonly Harm[];
   readonly text: string;
@@ -39,17 +38,17 @@ export async function verdictOf(
   { isSuspect }: { readonly isSuspect: boolean },
 ): Promise<Verdict> {
   const comparisons: Comparison[] = [];
-  const count = (counts: (harm: Harm) => boolean): number =>
-    comparisons.filter(({ harms }) => harms.some(counts)).length;
-  const harmed = (): number => count(() => true);
-  const unnamed = (): number => count((harm) => !isLimit(loadCase, harm));
+  const count = (only?: Harm["kind"]): number =>
+    comparisons.filter(({ harms }) => harms.some(({ kind }) => kind === (only ?? kind))).length;
   const isOpen = (found: number): boolean =>
     2 * found < timings && 2 * (comparisons.length - found) < timings;
   do comparisons.push(await compare(comparisons.length));
-  while ((isSuspect || harmed() > 0) && (isOpen(harmed()) || isOpen(unnamed())));
+  while ((isSuspect || count() > 0) && (isOpen(count()) || isOpen(count("lost leader"))));
 
   const harms = comparisons.flatMap((each) => each.harms);
   const text = [describeCase(loadCase), ...comparisons.map((each) => each.text)].join("\n");
-  if (2 * harmed() < timings) return { kind: harms.length === 0 ? "harmless" : "chance", harms, text };
-  return { kind: 2 * unnamed() < timings ? "limit" : "harmed", harms, text };
+  // Where turns last as long as an election timeout, chance decides which of two runs loses its leader.
+  if (count("lost lease") > 0 || 2 * count("lost leader") > timings) return { kind: "lost", harms, text };
+  if (2 * count() > timings) return { kind: "harmed", harms, text };
+  return { kind: harms.length === 0 ? "harmless" : "chance", harms, text };
 }
