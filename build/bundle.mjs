@@ -97,7 +97,8 @@ async function bundleCommands() {
   });
   await build({
     ...common,
-    entryPoints: ["src/cli/local-cluster/stop-with-parent.ts"],
+    entryPoints: ["src/cli/local-cluster/stop-with-parent.ts", "src/cli/program-guard.ts"],
+    entryNames: "[name]",
     outdir,
     format: "esm",
   });

@@ -2,6 +2,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { constants } from "node:os";
 import { onAbort } from "../base/async/on-abort.js";
+import { builtFile } from "../base/built-file.js";
 import { ignoresHangup } from "../base/runtime/signals.js";
 import type { ChildEnd } from "./host.js";
 import { terminateTree } from "./process-tree.js";
@@ -37,6 +38,7 @@ export function execute(
     child.once("error", (error: NodeJS.ErrnoException) => {
       resolve({ exitCode: undefined, problem: startProblem(program, error) });
     });
+    if (stop !== undefined && child.pid !== undefined) guard(child, environment);
     const stopListening = onAbort(stop, () => {
       // The id of a process that has exited may belong to another one.
       const isRunning = child.exitCode === null && child.signalCode === null;
@@ -52,6 +54,15 @@ export function execute(
       resolve(endOf(exitCode, signal));
     });
   });
+}
+
+/** The guard has a session of its own, so that no signal to the terminal's or the supervisor's process group ends it. */
+function guard(child: ChildProcess, marks: Readonly<Record<string, string>>): void {
+  const args = [builtFile("cli", "program-guard.js")!, String(child.pid), JSON.stringify(marks)];
+  const guarding = spawn(process.execPath, args, { detached: true, stdio: ["pipe", "ignore", "inherit"] });
+  // A program must not run unguarded.
+  guarding.once("error", () => terminateTree(child.pid, marks));
+  child.once("exit", () => guarding.kill("SIGKILL"));
 }
 
 function endOf(exitCode: number | null, signal: NodeJS.Signals | null): ChildEnd {

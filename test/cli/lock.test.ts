@@ -1,6 +1,8 @@
 /** If these fail, a program works on beside the next holder of its lock, or a script takes a lost lock for a success. */
 
+import { spawn } from "node:child_process";
 import { join } from "node:path";
+import { createInterface } from "node:readline";
 import { beforeEach, expect, test } from "vitest";
 import { execute } from "../../src/cli/execute.js";
 import { startServer } from "../../src/embedded/testing.js";
@@ -41,6 +43,21 @@ test.skipIf(process.platform !== "linux").each(["key", "lease"])(
       ?.sort();
     expect([exitCode, stopped]).toEqual([1, ["child stops", "orphan stops", "program stops"]]);
     expect(error).toContain("Error: the lock was lost: ");
+  },
+);
+
+test.skipIf(process.platform !== "linux")(
+  "a program and all that it has started get SIGTERM when the command is killed",
+  async () => {
+    const line = ["lock", "job", `--endpoints=${server.endpoint}`, "--", "sh", "-c", family, "sh", worker];
+    const command = spawn(join(repositoryRoot, "bin/quorate"), line, {
+      stdio: ["ignore", "pipe", "inherit"],
+    });
+    const lines: string[] = [];
+    // The output ends when the last of them has exited.
+    for await (const text of createInterface(command.stdout))
+      if (lines.push(text) === 3) command.kill("SIGKILL");
+    expect(lines.slice(3).sort()).toEqual(["child stops", "orphan stops", "program stops"]);
   },
 );
 
