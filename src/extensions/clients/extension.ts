@@ -19,7 +19,7 @@ export const clients: Extension = {
     flags: [
       switchFlag(
         "metrics-name-clients",
-        "Put the address, user and keys of stuck watchers into /metrics, which needs no login. Not in etcd.",
+        "Name stuck watchers, and the users and prefixes that have a limit, in /metrics, which needs no login. Not in etcd.",
       ),
     ],
   },

@@ -5,7 +5,7 @@
 
 import { oneKey } from "../../base/collections/key-interval.js";
 import { storeError } from "../../base/etcd/errors.js";
-import type { MetricRegistry } from "../../base/etcd/metrics.js";
+import { MetricRegistry } from "../../base/etcd/metrics.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import { subjectLabels } from "../../core/apply/usage-limits.js";
 import type { Caller } from "../../core/auth/caller.js";
@@ -20,8 +20,11 @@ import { limitMetrics, RequestRates } from "./request-rates.js";
 
 export const limits: Extension = {
   metrics: limitMetrics,
-  configure: () => (context) => {
-    const rates = new RequestRates(context);
+  configure: (values) => (context) => {
+    // Each series names a user or a prefix, and anybody may read metrics.
+    const hasMetrics = values.bool("metrics-name-clients");
+    const { clock, registry } = context;
+    const rates = new RequestRates({ clock, registry: hasMetrics ? registry : new MetricRegistry() });
     return {
       wrapMethod: (method, { access }) =>
         method.limited === false
@@ -32,9 +35,8 @@ export const limits: Extension = {
             }),
       // No limit counts these calls. Otherwise root could set one for itself that nobody can remove.
       methods: ({ member }) => [limitSet(member), limitList(member)],
-      join: ({ member, registry }) => ({
-        refreshMetrics: () => showLimits(registry.with(limitMetrics), member),
-      }),
+      join: ({ member, registry }) =>
+        hasMetrics ? { refreshMetrics: () => showLimits(registry.with(limitMetrics), member) } : {},
     };
   },
 };

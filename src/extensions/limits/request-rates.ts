@@ -16,16 +16,19 @@ import type { UsageLimit } from "../../gen/quorate.js";
 import { type CallRow, readsKeys } from "../../net/api/call-row.js";
 
 export const limitMetrics = {
-  quorate_limit: gauge("The most that a user or the keys with a prefix may use (quorate limit)", [
+  quorate_limit: gauge(
+    "The most that a user or the keys with a prefix may use (quorate limit). Needs --metrics-name-clients",
+    ["kind", "name", "unit"],
+  ),
+  quorate_limit_requests_total: counter(
+    "Requests of users and prefixes whose requests are limited. Needs --metrics-name-clients",
+    ["kind", "name"],
+  ),
+  quorate_limit_used: gauge("What users and prefixes with a limit use. Needs --metrics-name-clients", [
     "kind",
     "name",
     "unit",
   ]),
-  quorate_limit_requests_total: counter("Requests of users and prefixes whose requests are limited", [
-    "kind",
-    "name",
-  ]),
-  quorate_limit_used: gauge("What users and prefixes with a limit use", ["kind", "name", "unit"]),
 };
 
 interface Bucket {

@@ -70,11 +70,14 @@ test("writes through all members at once stop exactly at the limit, which only r
   // The limit is for the user, not for the keys that it may write.
   expect(await put(root!, "app/of root")).toBe("done");
 
+  // Anybody may read the metrics.
+  for (const one of cluster.members) expect((await one.get("/metrics")).body).not.toContain('"app"');
+
   const [member] = cluster.members;
   await member!.stop();
   await using again = startMember(binary, member!.plan, {
     members: cluster.members.map(({ plan }) => plan),
-    extraArgs: [],
+    extraArgs: ["--metrics-name-clients"],
   });
   await again.healthy();
   const { out } = await limit("list -w json", "root");
