@@ -2,6 +2,7 @@
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
 import { startCluster, startServer, type TestServer } from "../../src/embedded/testing.js";
+import { enableRoot } from "../support/clients/enable-auth.js";
 import { freePorts } from "../support/network/ports.js";
 import { ProcessCluster } from "../support/processes/process-cluster.js";
 import { requireOurBinary } from "../support/processes/server-binary.js";
@@ -146,6 +147,23 @@ test("the page does not continue through another cluster that has got the addres
   expect(await page.getByRole("alert").filter({ hasText: "served this page" }).innerText()).toContain(
     "reaches no other member",
   );
+});
+
+test("another cluster that has got the address of a member does not get the user's token", async () => {
+  await using cluster = await startCluster({ members: 3, flags: { enableDashboard: true, bcryptCost: 4 } });
+  const [serving, , gone] = cluster.members;
+  await enableRoot(serving!.client().auth, "root's");
+  await gone!.stop();
+  await using _stranger = await startServer({ cors: serving!.endpoint, listenClientUrls: gone!.endpoint });
+  const page = await dashboard.visit(`${serving!.endpoint}/dashboard/#members`);
+  const tokens: (string | undefined)[] = [];
+  page.context().on("request", (request) => {
+    if (request.url() === `${gone!.endpoint}/v3/maintenance/status`)
+      tokens.push(request.headers().authorization);
+  });
+  await logIn(page, "root");
+  await expect.poll(() => tokens.length).toBeGreaterThan(1);
+  expect(new Set(tokens)).toEqual(new Set([undefined]));
 });
 
 test("the tree of keys is marked as old while its member is cut off from the others", async () => {

@@ -22,7 +22,7 @@ export async function rpc<At extends Path>(
   request: RequestOf<At>,
   options: CallOptions = {},
 ): Promise<AnswerOf<At>> {
-  const send = () => requestText(`/v3/${path}`, options, postOf(path, request, options));
+  const send = async () => requestText(`/v3/${path}`, options, await signedPost(path, request, options));
   return decodeAnswer(path, JSON.parse(await withToken(send, options)));
 }
 
@@ -33,7 +33,7 @@ export async function* rpcStream<At extends Path>(
   options: CallOptions,
 ): AsyncGenerator<AnswerOf<At>> {
   const open = async () => {
-    const lines = requestLines(`/v3/${path}`, options, postOf(path, request, options));
+    const lines = requestLines(`/v3/${path}`, options, await signedPost(path, request, options));
     return { lines, first: await lines.next() };
   };
   const { lines, first } = await withToken(open, options);
@@ -56,7 +56,19 @@ export function resultIn(line: string): unknown {
 }
 
 function postOf(path: Path, request: object, { isRead = routes[path].isRead }: CallOptions): Post {
-  return { body: encodeRequest(request), token: sessionToken(), isWrite: !isRead };
+  return { body: encodeRequest(request), token: undefined, isWrite: !isRead };
+}
+
+/**
+ * Adds the token, unless another program or cluster answers at `endpoint`. An advertised URL can lead anywhere: the default is the
+ * browser's own host, and a member's address may have been given away. Errors: GatewayError if nobody answers there.
+ */
+async function signedPost(path: Path, request: object, options: CallOptions): Promise<Post> {
+  const [post, token] = [postOf(path, request, options), sessionToken()];
+  if (token === undefined || !options.endpoint) return { ...post, token };
+  // Only this call tells the cluster's id without a login.
+  const { header } = await anonymousRpc("standby/status", {}, options);
+  return String(header?.clusterId) === settings().clusterId ? { ...post, token } : post;
 }
 
 /** Sends a request again if it was refused for its token, and there is a new one. */
@@ -76,9 +88,12 @@ async function withToken<Answer>(send: () => Promise<Answer>, { endpoint }: Call
 }
 
 /** Calls without the token. */
-async function anonymousRpc<At extends Path>(path: At, request: RequestOf<At>): Promise<AnswerOf<At>> {
-  const post = { ...postOf(path, request, {}), token: undefined };
-  return decodeAnswer(path, JSON.parse(await requestText(`/v3/${path}`, {}, post)));
+async function anonymousRpc<At extends Path>(
+  path: At,
+  request: RequestOf<At>,
+  options: RequestOptions = {},
+): Promise<AnswerOf<At>> {
+  return decodeAnswer(path, JSON.parse(await requestText(`/v3/${path}`, options, postOf(path, request, {}))));
 }
 
 /** The password that got the token; undefined after a reload. */

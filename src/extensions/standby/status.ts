@@ -47,6 +47,8 @@ export class StandbyStatus {
     const { member } = this.deps;
     return unary(StandbyDefinition, "standbyStatus", {
       json: ["standby/status"],
+      // The dashboard asks before each call to another member, also under overload.
+      essential: true,
       // The other site asks too, and may have no user here.
       needs: { voter: false, caller: "anyone", permissions: "none" },
       effect: "read",
