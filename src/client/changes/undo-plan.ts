@@ -3,7 +3,8 @@
  *
  * A key is reverted to what it was before the first of these revisions, if no other revision has changed it since. For a key that exists,
  * its last revision shows that, and the write has it as a condition. A deleted key has no revision, so its later history is read too,
- * and again when the writes begin: somebody may have taken minutes to agree to them.
+ * and again when the writes begin: somebody may have taken minutes to agree to them. No condition sees a key that comes and goes
+ * during the writes, so the history is read a last time afterwards.
  */
 
 import { bytesToLatin1 } from "../../base/bytes.js";
@@ -52,12 +53,15 @@ export class UndoPlan extends Tally implements WritePlan {
   private readonly deletions: SpooledList<Change>;
   /** The keys that the revisions have deleted. */
   private readonly deleted = new Tally();
+  /** The deletions up to this revision are known. */
+  private checkedRevision: bigint;
 
   constructor(
     private readonly options: UndoOptions,
     private readonly parts: { readonly history: History; readonly target: Target; readonly spool: Spool },
   ) {
     super();
+    this.checkedRevision = parts.history.source.last;
     this.steps = new SortedList(parts.spool);
     this.puts = new SpooledList(parts.spool);
     this.deletions = new SpooledList(parts.spool);
@@ -88,6 +92,21 @@ export class UndoPlan extends Tally implements WritePlan {
       yield revision === undefined ? change : { ...change, revision };
     }
     yield* this.deletions;
+  }
+
+  async *revived(written: readonly bigint[]): AsyncGenerator<Change, void, undefined> {
+    const own = new Set(written);
+    const last = written.reduce((a, b) => (a > b ? a : b), 0n);
+    const hasOthers = last - this.checkedRevision > own.size;
+    if (this.counts.create === 0 || !hasOthers) return;
+    const deleted = new Set<string>();
+    for await (const { revision, changes } of (await this.changesAfter(this.checkedRevision)).changes)
+      for (const { key: bytes, after } of changes) {
+        const key = bytesToLatin1(bytes);
+        if (after === undefined) deleted.add(key);
+        else if (own.has(revision) && deleted.has(key))
+          yield { key, value: undefined, kind: "delete", revision, lease: 0n, line: 0 };
+      }
   }
 
   /** Returns the number of their changes. */
@@ -124,12 +143,19 @@ export class UndoPlan extends Tally implements WritePlan {
   private async deletedSincePlan(): Promise<ReadonlyMap<string, bigint>> {
     const found = new Map<string, bigint>();
     if (this.counts.create === 0) return found;
-    const { source: planned, spans } = narrowed(this.parts.history, this.deleted.prefix);
-    const source = await ClusterChanges.open(this.parts.target.client, spans[0]!.key);
-    const from = source.first > planned.last ? source.first : planned.last + 1n;
-    for await (const { revision, changes } of changesOf({ source, spans }, from, source.last))
+    const { last, changes: later } = await this.changesAfter(this.checkedRevision);
+    for await (const { revision, changes } of later)
       for (const { key, after } of changes) if (after === undefined) found.set(bytesToLatin1(key), revision);
+    this.checkedRevision = last;
     return found;
+  }
+
+  /** What the cluster still has of the later changes near the deleted keys, up to its revision `last`. */
+  private async changesAfter(revision: bigint) {
+    const { spans } = narrowed(this.parts.history, this.deleted.prefix);
+    const source = await ClusterChanges.open(this.parts.target.client, spans[0]!.key);
+    const from = source.first > revision ? source.first : revision + 1n;
+    return { last: source.last, changes: changesOf({ source, spans }, from, source.last) };
   }
 
   /** Joins the steps of each key, which are in the order of their revisions. */

@@ -28,6 +28,8 @@ export interface WritePlan {
   readonly requestBytes: number;
   readonly largest: Change | undefined;
   changes(): AsyncIterable<Change>;
+  /** The deletions of the keys that these revisions have created just after somebody else deleted them. */
+  revived?(written: readonly bigint[]): AsyncIterable<Change>;
 }
 
 interface WriterOptions {
@@ -85,10 +87,16 @@ export class Writer {
   async writeAll({ isDryRun = false, onSeveral }: WriteAllOptions = {}): Promise<void> {
     if (this.plan.size === 0) return;
     const knowsSpace = await this.checkSpace();
-    if (await this.writeAtOnce(isDryRun)) return;
-    await this.checkLargest();
-    onSeveral?.({ knowsSpace });
-    if (!isDryRun) await this.writeInBatches();
+    if (!(await this.writeAtOnce(isDryRun))) {
+      await this.checkLargest();
+      onSeveral?.({ knowsSpace });
+      if (!isDryRun) await this.writeInBatches();
+    }
+    for await (const deletion of this.plan.revived?.([...this.revisions]) ?? []) {
+      const { conflicts } = this;
+      await this.write([deletion]);
+      if (this.conflicts === conflicts) this.noteConflict(deletion);
+    }
   }
 
   /** Returns false, and writes nothing, if the changes do not fit into one transaction. */

@@ -119,12 +119,36 @@ function judge(
     expect(isLeased || since.length > 0 || stateAfter(last) === former, "a key was missed").toBe(true);
     return;
   }
-  expect([reverts.length, stateAfter(revert), isLeased], "a wrong write").toEqual([1, former, false]);
+  expect([stateAfter(revert), isLeased], "a wrong write").toEqual([former, false]);
   // No condition can see a key that comes and goes while the command writes.
   const isUnseen = revert.prevKv === undefined && last.type === "delete";
   const seen = since.filter(({ kv }) => !isUnseen || kv.modRevision <= planned);
   expect(seen, "a later change was overwritten").toEqual([]);
+  // The command deletes such a key again, unless somebody has written it once more.
+  const next = events[events.indexOf(revert) + 1];
+  const isCorrected = since.length > 0 && (next === undefined || !others.has(next.kv.modRevision));
+  expect(reverts.slice(1).map(stateAfter), "a key was revived").toEqual(isCorrected ? [undefined] : []);
 }
+
+test("a key that comes and goes just before the undo creates it is deleted again, and reported", async () => {
+  await using client = server.client();
+  await client.kv.put("raced", "old");
+  const { header } = await client.kv.delete("raced");
+  const restore = replaceMethod(
+    Writer.prototype,
+    "write",
+    (usual) =>
+      async function (this: Writer, ...call) {
+        restore();
+        await client.kv.put("raced", "new");
+        await client.kv.delete("raced");
+        return usual.apply(this, call);
+      },
+  );
+  const words = ["undo", String(header!.revision), `--endpoints=${server.endpoint}`];
+  const { exitCode } = await run(words, { program: "quorate" });
+  expect([exitCode, (await client.kv.get("raced")).count]).toEqual([7, 0n]);
+});
 
 test("an undo reverts exactly the keys that nobody has changed since", async () => {
   await fc.assert(fc.asyncProperty(story, play), { numRuns: runs(160) });
