@@ -121,6 +121,18 @@ export function isNamed(timelines: readonly Timeline[]): boolean {
   return current !== undefined && current.isProvisional !== true;
 }
 
+const unknownPrefix = "before-";
+
+/** Stands for the timeline of a snapshot that had no id. `restoredId`: that of the timeline which its restore starts. */
+export function unknownTimeline(restoredId: string): Timeline {
+  return newTimeline(unknownPrefix + restoredId);
+}
+
+/** True if the restore of such a snapshot has started the current timeline. */
+export function isRestoredWithoutId(timelines: readonly Timeline[]): boolean {
+  return timelines.at(-2)?.id.startsWith(unknownPrefix) === true;
+}
+
 /** Gives the current timeline its id. */
 export function nameCurrentTimeline(timelines: readonly Timeline[], id: string): Timeline[] {
   assert(!isNamed(timelines), "a timeline is named once");

@@ -7,6 +7,7 @@ import { isFreshlyRepaired, isRepaired } from "../../core/timelines/precedence.j
 import type { ReplicationRecord } from "../../core/timelines/record.js";
 import { acceptsWrites, type Role } from "../../core/timelines/role.js";
 import type { ReplicationState } from "../../core/timelines/state.js";
+import { isRestoredWithoutId } from "../../core/timelines/timelines.js";
 import type { Member } from "../../member/contract.js";
 import type { Conditions } from "./conditions.js";
 import { standbyLimits } from "./limits.js";
@@ -101,6 +102,11 @@ export class RoleMachine {
     return this.flaggedSite.length > 0 && isFreshlyRepaired(this.deps.member.timelines.history);
   }
 
+  /** True if no primary can recognize the restored data. They have never had a second site, so the flag is not left from an earlier role. */
+  get isSeededWithoutId(): boolean {
+    return this.yields && isRestoredWithoutId(this.standby.timelines);
+  }
+
   /** Whom this member asks while it does not know who the primary is; otherwise undefined. */
   get awaited(): readonly string[] | undefined {
     const kind = this.current?.role.kind;
@@ -120,6 +126,11 @@ export class RoleMachine {
   probeFlag(): void {
     this.isFlagProbed = true;
     this.dispatch({ type: "stored", stored: this.stored() });
+  }
+
+  /** The member has applied the entries from before its start. */
+  noteCaughtUp(): void {
+    this.hasCaughtUp = true;
   }
 
   /** Calls `listener` after each event. */
@@ -213,7 +224,6 @@ export class RoleMachine {
     if (state.role.kind === "standby" && this.current?.role.kind !== "standby")
       this.heard = { timeMs: this.standby.logPosition.timeMs, atMs: this.deps.clock.monotonicMs() };
     this.current = state;
-    this.hasCaughtUp ||= state.isVerified;
     this.standby.isSettled = state.isVerified;
     this.standby.holdsLeases = state.role.kind === "fenced";
     for (const effect of effects) this.carryOut(effect);

@@ -90,7 +90,8 @@ const lookMsMax = 1_000;
  * since. Another cluster may have got one of these addresses meanwhile. So whoever is found there must have the same timeline.
  *
  * `standby follow` replaces the flag until the next start. From then on, the flag may name a primary that has moved, or a former one,
- * whose timelines are related too. A resync from that one would discard the data of the present one, so `timelines` refuses it.
+ * whose timelines are related too. A resync from that one would discard the data of the present one, so `timelines` accepts only the
+ * standby's current timeline there.
  */
 export class ClusterSource implements Source {
   readonly hasUrls = true;
@@ -159,9 +160,13 @@ export class ClusterSource implements Source {
       }
       // At the primary's own address, a replaced timeline is a restore, or the choice of an operator.
       const isElsewhere = !this.names.includes(endpoint);
-      const isReplaced = supersedes(this.deps.remembered().timelines, histories);
-      if (role === "handed over" ? isElsewhere || isReplaced : isElsewhere && isReplaced) {
-        const there = `the cluster at ${endpoint} is a former primary, and the standby keeps its own data`;
+      const { timelines } = this.deps.remembered();
+      const isFormer =
+        role === "handed over"
+          ? isElsewhere || supersedes(timelines, histories)
+          : isElsewhere && histories.at(-1)?.id !== timelines.at(-1)?.id;
+      if (isFormer) {
+        const there = `the cluster at ${endpoint} is a former primary, or another one, and the standby keeps its own data`;
         throw new Error(`${there}; to choose another primary: quorate standby follow URL`);
       }
       return histories;

@@ -2,7 +2,8 @@
  * The tasks by which a member verifies its stored role: after a start, and after a long time without a leader (transition.ts).
  *
  * A fenced primary waits for the other sites to say whether it was replaced meanwhile (fence.ts). If they do not answer in time, for
- * whatever reason, it accepts writes again: a standby never costs the primary its service.
+ * whatever reason, it accepts writes again: a standby never costs the primary its service. Only a standby that was seeded without a
+ * timeline id stays fenced.
  */
 import { AssertionError } from "../../base/assert.js";
 import { ownServer } from "../../core/auth/caller.js";
@@ -18,11 +19,17 @@ import type { Source } from "./source.js";
 import { beginToFollow, isUrl } from "./steps.js";
 
 const caller = "extras/standby";
+const seededText =
+  "this restored cluster accepts no writes: it has --standby-of, but its snapshot had no timeline ID, so no primary recognizes it. " +
+  "To make it a standby, start it with empty data directories. To accept writes here: quorate standby promote --force";
 const retryMs = { first: 50, max: 500, flag: 5_000 } as const;
 
 interface VerificationDeps extends TimelineDeps {
   readonly conditions: Conditions;
-  readonly roles: Pick<RoleMachine, "dispatch" | "probeFlag" | "yields" | "acceptsWrites">;
+  readonly roles: Pick<
+    RoleMachine,
+    "dispatch" | "probeFlag" | "yields" | "isSeededWithoutId" | "acceptsWrites" | "noteCaughtUp"
+  >;
   readonly source: Pick<Source, "timelines" | "leave">;
   readonly probe: Pick<Probe, "ask">;
   readonly fence: Pick<Fence, "demoteIfReplaced">;
@@ -38,6 +45,7 @@ export class Verification {
   /** Why --standby-of has no effect; "" if it has one, or needs none. */
   get flagProblem(): string {
     const { roles } = this.deps;
+    if (roles.isSeededWithoutId) return seededText;
     if (this.foundProblem !== "" || !roles.yields || !roles.acceptsWrites) return this.foundProblem;
     return "this restored cluster accepts writes, because it finds no primary at --standby-of that has all its data";
   }
@@ -55,11 +63,11 @@ export class Verification {
   }
 
   findSuccessor(signal: AbortSignal): Promise<void> {
-    const { member, probe, fence } = this.deps;
+    const { member, probe, fence, roles } = this.deps;
     return this.verify(signal, async () => {
       if (!(await member.cluster.isSettled())) await probe.ask(signal);
       await fence.demoteIfReplaced();
-      return member.access.standby.role.kind !== "demoted";
+      return member.access.standby.role.kind !== "demoted" && !roles.isSeededWithoutId;
     });
   }
 
@@ -114,6 +122,7 @@ export class Verification {
     ) {
       try {
         await member.requests.linearize(ownServer);
+        roles.noteCaughtUp();
         if (!signal.aborted && (await attempt()) && !signal.aborted)
           return roles.dispatch({ type: "verified" });
       } catch (error) {

@@ -113,6 +113,22 @@ longTest(
   },
 );
 
+test("a site that is seeded without a timeline ID accepts writes only after the command that it names", async () => {
+  const [primary, { dataDir }] = [await server(), await lastingSite()];
+  const [file, seed] = [join(dataDir!, "seed.db"), join(dataDir!, "seed")];
+  await primary.client().kv.put("old", "");
+  await typed(primary, "snapshot", "save", file);
+  await run(["snapshot", "restore", file, "--data-dir", seed, "--bump-revision=0"], { program: "etcdutl" });
+  const seeded = await server({ dataDir: seed, standbyOf: [primary.endpoint] });
+  expect(await outcomeOfPut(seeded.client())).not.toBe("accepted");
+  const { command } = await advised(
+    await typed(seeded, "why"),
+    "To accept writes here: quorate standby promote --force",
+  );
+  await type(command, seeded.endpoint);
+  await seeded.client().kv.put("own", "");
+});
+
 test.for(cases<"follow" | "promote" | "force" | "undo">(["follow", "promote"], ["force", "undo"]))(
   "the standby of a restored primary keeps its newer data until: %s",
   async (choice) => {

@@ -58,8 +58,10 @@ test("a member that never begins to send its store is abandoned", async () => {
 const first = [newTimeline("a")];
 const promoted = branch({ timelines: first, revision: 7 }, newTimeline("b"), 100);
 const restored = branch({ timelines: first, revision: 5 }, newTimeline("x"), 0);
+const copy = branch({ timelines: promoted, revision: 9 }, newTimeline("y"), 0);
 
 test.for([
+  ["a restored copy of its primary that the flag still names", "flag", "active", copy, false],
   ["a former primary that has not noticed it", "flag", "active", first, false],
   ["a former primary that was restored", "flag", "active", restored, false],
   ["a demoted primary on its own timeline", "flag", "handed over", promoted, false],
