@@ -24,6 +24,7 @@ import { checkData, clusterKnownTo, openMember, type StartContext } from "./comp
 import { openRouting, type Routing } from "./compose-routing.js";
 import { clientPorts, peerServices } from "./compose-services.js";
 import { withAdvice } from "./data-dir/damage-advice.js";
+import { forgetForce, noteServedWithForce } from "./data-dir/force-note.js";
 import { dropDataAside } from "./data-dir/set-aside.js";
 import { defragAtStart } from "./data-dir/start-defrag.js";
 import { damageStops, errorMapper } from "./error-mapper.js";
@@ -162,6 +163,7 @@ async function openAll(
   const common = { ...context, ...network, host, requestTimes, removed, restartForced, instances };
   // After the extensions, so that a wrong flag ends the process before a cluster has admitted it.
   const start = await decideStart(config, common, restart);
+  if (!config.member.forceNewCluster) await forgetForce(config);
   const calls = { registry, withDurations: config.metrics === "extensive" };
   // Their ports open last. They close after the member, because its last answers are errors for the requests that it gave up.
   const listeners = newListeners(closeGraceMs);
@@ -219,7 +221,7 @@ async function openAll(
   });
   defragAtStart(config.startDefragBytes, { upkeep: member.upkeep, logger }).catch(fail);
   // A client that asks for the members at once finds the URLs of this one.
-  const ready = published.then(() => becomeReady(member, allHooks));
+  const ready = published.then(() => becomeReady(config, member, allHooks));
   ready.catch(() => {}); // The caller handles it.
   return {
     ready,
@@ -250,8 +252,13 @@ async function openAll(
   };
 }
 
-async function becomeReady(member: RunningMember, allHooks: readonly ExtensionHooks[]): Promise<void> {
+async function becomeReady(
+  config: ServerConfig,
+  member: RunningMember,
+  allHooks: readonly ExtensionHooks[],
+): Promise<void> {
   await member.ready();
+  if (config.member.forceNewCluster) await noteServedWithForce(config);
   void member.parts.backups.look();
   for (const hooks of allHooks) await hooks.ready?.();
 }

@@ -204,6 +204,37 @@ test("a forgotten --force-new-cluster loses no write beside a quorum, and forces
   await m0.serves("acknowledged");
 });
 
+test("a --force-new-cluster that has stayed removes no new member after a power failure, and can be given again", async () => {
+  const { all } = await planMembers("new");
+  const [m0, m1] = all;
+  const flags = ["--force-new-cluster", `--initial-cluster=m0=${m0.peerUrl}`];
+  const add = () => m0.type(`member add m1 --peer-urls=${m1.peerUrl}`);
+  await m0.start(...flags);
+  await m0.put("before");
+  // A member that never starts has no writes, and the flag is the way out.
+  await add();
+  await m0.stop();
+  await m0.start(...flags);
+  await m0.serves("before");
+
+  await add();
+  await m1.start("--initial-cluster-state=existing", `--initial-cluster=m0=${m0.peerUrl},m1=${m1.peerUrl}`);
+  await m1.put("grown");
+  await stop(m0, m1);
+  await m0.start(...flags);
+  await expect.poll(m0.logged).toContain("start the member once without it, and then with it");
+  await m1.start();
+  await m1.put("after");
+  await m0.serves("after");
+
+  await stop(m0, m1);
+  await m0.start();
+  await expect.poll(() => m0.type("member list --consistency=s").catch(String)).toContain("m1");
+  await m0.stop();
+  await m0.start(...flags);
+  await m0.put("alone");
+});
+
 test("--force-new-cluster works beside a quorum on old volumes, whose log has diverged", async () => {
   const { all, bootstrap } = await planMembers("new");
   const [m0, m1, m2] = all;

@@ -9,6 +9,8 @@
  * | is at its stored URL, with a shared list  | it forces                       | it ignores the flag |
  * | is not found there, or has its own list   | it forces                       | it waits            |
  *
+ * A flag that was forgotten forces nothing, in any state (`isSpent`): after a power failure, the silent members may have newer writes.
+ *
  * A copy may share all flags of its member, and a cloned host resolves its name to itself. So only a peer's call shows that a process is at
  * that URL. A cluster that has removed the member calls no more. There the process can only join again, which takes the leader's callback.
  *
@@ -43,6 +45,8 @@ export interface StoredPlace {
   readonly hasOwnList: boolean;
   /** The URLs in the data that the flags do not name. */
   readonly unlistedUrls: readonly string[];
+  /** True if the flag has stayed since this member served with it, and the data name another member that it has met. */
+  readonly isSpent: boolean;
 }
 
 export interface ForceRound extends SurveyResult {
@@ -56,7 +60,9 @@ type ForceStep =
   | { readonly kind: "announceForce" }
   | { readonly kind: "wait"; readonly reason: Reason }
   | { readonly kind: "start"; readonly isForced: true }
-  | { readonly kind: "start"; readonly warning: Reason; readonly clusters: readonly ClusterDirectory[] };
+  | { readonly kind: "start"; readonly warning: Reason; readonly clusters?: readonly ClusterDirectory[] };
+
+export const spentStep: ForceStep = { kind: "start", warning: reason("force_spent", {}) };
 
 /** A process is silent for a moment, while its member takes over the peer port. That can hide it from one round, but not from two. */
 const announcementsMin = 2;
@@ -68,6 +74,7 @@ export function forceStep(place: StoredPlace | undefined, round: ForceRound): Fo
   // The old members do not call a copy at another URL. Unless its flags name them, they are none of its business.
   const concerned = isAway ? answers.filter(({ at }) => !place.unlistedUrls.includes(at.url)) : answers;
   const holders = concerned.filter((heard) => hasIntactData(heard) && !isSelf(heard, self));
+  if (holders.length === 0 && place?.isSpent && !isAway) return spentStep;
   if (holders.length === 0)
     return announcements < announcementsMin ? { kind: "announceForce" } : { kind: "start", isForced: true };
   const forcing = holders.filter((heard) => waitingProcessOf(heard)?.isForcing);
@@ -121,7 +128,7 @@ function hasIntactData(heard: PeerReport): boolean {
 }
 
 /** Tells whether this process is at the peer URL in its data. */
-function whereabouts(
+export function whereabouts(
   { peerUrls, isAdvertised }: StoredPlace,
   { answers, self, isDialled }: ForceRound,
 ): "there" | "away" | "unknown" {

@@ -72,6 +72,10 @@ export const reasons = {
       "ignoring --force-new-cluster, because {members} answered with data",
       'Remove the flag. If the quorum is lost, "quorate why" prints the command that forces one member',
     ],
+    force_spent: [
+      "ignoring --force-new-cluster, because this member has served with that flag before, and other members may have newer writes",
+      "Remove the flag. To force a new cluster again, start the member once without it, and then with it",
+    ],
   },
   /** The process exits. Scripts match etcd's texts, so those get no advice appended. */
   exit: {

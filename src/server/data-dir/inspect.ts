@@ -26,6 +26,7 @@ import { usualWalDir } from "../flags/data-dir-flag.js";
 import type { ServerConfig } from "../flags/server-config.js";
 import { withClosedStore } from "./closed-store.js";
 import { clusterInLog, withAdvice, withoutAdvice } from "./damage-advice.js";
+import { hasServedWithForce } from "./force-note.js";
 import { intactLineage } from "./lineage-file.js";
 import { asRefusal, storeDirectory, storeFailure } from "./open-storage.js";
 import { discardNamedData } from "./set-aside.js";
@@ -63,6 +64,8 @@ export interface LoggedMembers {
   readonly others: readonly InitialAddress[];
   /** The origin as the member would report it. Undefined without an intact lineage. */
   readonly origin?: Origin | undefined;
+  /** See `StoredPlace.isSpent`. */
+  readonly isForceSpent?: boolean;
 }
 
 /** The members in the store, and those that the log adds or moves after it, committed or not. Rejects as `openStorage` does. */
@@ -90,7 +93,10 @@ export async function loggedMembers(config: ServerConfig, logger: Logger): Promi
   const terms = new TermSpans(lineage?.terms);
   terms.follow(committedLog(recovered, applied));
   const origin = lineage && storedOrigin({ ...lineage, terms: terms.all }, memberId);
-  return { own, others: all.filter(({ id }) => id !== memberId), origin };
+  const others = all.filter(({ id }) => id !== memberId);
+  // A member that was added, but has never started, has no writes. Forcing again is the way out of that mistake.
+  const hasMetOther = others.some(({ id }) => id !== undefined && id.toString(16) in (lineage?.known ?? {}));
+  return { own, others, origin, isForceSpent: hasMetOther && hasServedWithForce(config) };
 }
 
 export function diskOfRemoved({ clusterId, memberId, parts }: RunningMember): Disk {

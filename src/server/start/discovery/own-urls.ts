@@ -12,7 +12,10 @@ export function ownUrlTest({ name, advertisePeerUrls, bootstrap }: ServerConfig)
 }
 
 /** Computes `Policy.place`. */
-export function storedPlace(config: ServerConfig, { own, others }: LoggedMembers): StoredPlace | undefined {
+export function storedPlace(
+  config: ServerConfig,
+  { own, others, isForceSpent = false }: LoggedMembers,
+): StoredPlace | undefined {
   const stored = own.at(-1);
   if (stored === undefined) return undefined;
   const { id: memberId, peerUrls } = stored;
@@ -21,6 +24,7 @@ export function storedPlace(config: ServerConfig, { own, others }: LoggedMembers
   return {
     memberId,
     peerUrls,
+    isSpent: isForceSpent,
     // A copy may have kept the name and the list, so a listed URL proves nothing here.
     isAdvertised: peerUrls.some(isLoggedOneOf(config.advertisePeerUrls)),
     hasOwnList: others.length > 0 && !others.some((other) => other.peerUrls.some(isListed)),
