@@ -126,9 +126,10 @@ test.each(["list", "verify"])("%s names a location without backups", async (comm
 });
 
 /** Returns to revision 3. Nothing stays of a restore that succeeds. */
-async function restoreWithBump(bump: string) {
+async function restoreWithBump(bump?: string) {
   const dataDir = join(scratch.path, "restored");
-  const flags = [`--data-dir=${dataDir}`, "--to-revision=3", `--bump-revision=${bump}`, "--mark-compacted"];
+  const given = bump === undefined ? [] : [`--bump-revision=${bump}`, "--mark-compacted"];
+  const flags = [`--data-dir=${dataDir}`, "--to-revision=3", ...given];
   const outcome = await run(["snapshot", "restore", directory.path, ...flags], { program: "quorate" });
   if (outcome.exitCode === 0) await rm(dataDir, { recursive: true });
   return outcome;
@@ -148,13 +149,14 @@ test("a restore refuses a bump that would reuse revisions, also those of an earl
   member = await ArchivedMember.start(directory.path, 2);
   member.nowMs = nowMs + 60_000;
   member.state.standby.update({ timelines: branch({ timelines, revision: 3 }, newTimeline("b"), 0) });
-  member.state.mvcc.raise(1_003);
+  member.state.mvcc.raise(3_000_000_003);
   put();
   await member.snapshot();
   put();
   await member.archiver.stop();
   const { exitCode, error } = await restoreWithBump("1000");
-  expect([exitCode, error]).toEqual([1, expect.stringContaining("the backups reach revision 1005")]);
+  expect([exitCode, error]).toEqual([1, expect.stringContaining("the backups reach revision 3000000005")]);
+  expect(await restoreWithBump()).toMatchObject({ exitCode: 0 });
   const advised = /Restore all members with --bump-revision (\d+)/.exec(error)![1]!;
   expect(await restoreWithBump(advised)).toMatchObject({ exitCode: 0 });
 });

@@ -12,6 +12,7 @@ import { loneLog } from "../../src/member/start/lone-log.js";
 import { testMemory } from "../support/fakes/test-memory.js";
 
 const empty = new Uint8Array(0);
+const timeline = { hasId: false, nextId: "", parentId: "", revision: undefined };
 const normal = (index: number): Entry => ({ term: 2, index, type: EntryType.Normal, data: empty });
 
 test("all members are removed that the log names, and no entry of its log is dropped", () => {
@@ -27,7 +28,7 @@ test("all members are removed that the log names, and no entry of its log is dro
   log.append(entries);
   log.setHardState({ term: 3, vote: 1n, commit: 4 });
   const confState = { ...emptyConfState, voters: [1n, 2n], learners: [5n] };
-  const lone = loneLog(log, { memberId: 1n, applied: 2, confState, timeline: { hasId: false, nextId: "" } });
+  const lone = loneLog(log, { memberId: 1n, applied: 2, confState, timeline });
   expect(lone.hardState).toEqual({ term: 3, vote: 1n, commit: 10 });
   // The first leaves the joint configuration, in which no single change is allowed.
   expect(lone.entries.map(({ index, term }) => [index, term])).toEqual([6, 7, 8, 9, 10].map((at) => [at, 3]));
@@ -55,5 +56,5 @@ test.each([
   });
   log.append([normal(1), { ...normal(2), type: EntryType.ConfChangeV2, data }]);
   const stored = { memberId: 1n, applied: 1, confState: { ...emptyConfState, voters } };
-  expect(() => loneLog(log, { ...stored, timeline: { hasId: false, nextId: "" } })).toThrow("was removed");
+  expect(() => loneLog(log, { ...stored, timeline })).toThrow("was removed");
 });

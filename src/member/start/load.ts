@@ -49,8 +49,10 @@ export async function loadState(
     else if (ports.headroom.logIsLarge) await compactLog(opened.log, { ...store.durableApplied, confState });
     if (forceNewCluster && memoryLog.lastIndex() > 0) {
       const applied = store.durableApplied.index;
-      const nextId = unpromotedId(randomId(ports.random));
-      const timeline = { hasId: state.replication.timelines.length > 0, nextId };
+      const [nextId, parentId] = [unpromotedId(randomId(ports.random)), unpromotedId(randomId(ports.random))];
+      const { timelines, isReadOnly } = state.replication;
+      const revision = isReadOnly ? undefined : state.mvcc.revision;
+      const timeline = { hasId: timelines.length > 0, nextId, parentId, revision };
       const lone = loneLog(memoryLog, { ...opened.identity, applied, confState, timeline, peerUrls });
       opened.knownPeers.noteForced(nextId);
       // After a crash, a forced log without its forced id would look diverged to the old members, and they would not join.

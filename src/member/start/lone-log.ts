@@ -3,10 +3,10 @@
  * others, as if they had agreed. All entries of the log count as committed. etcd drops those that this member did not know to be
  * committed, and with them the last acknowledged writes.
  *
- * Writes that only the other members had are lost, and their revisions are used again. So a new timeline starts.
+ * Writes that only the other members had are lost, and clients may have seen their revisions. So a new timeline starts above them.
  */
 
-import type { Index, MemberId } from "../../base/brand.js";
+import type { Index, MemberId, Revision } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { encodeChangeContext } from "../../core/membership/member-record.js";
 import type { LogAppend } from "../../core/ports/durable-log.js";
@@ -28,8 +28,15 @@ interface LoneLogOptions {
   /** The store holds the result of the log up to this position, and this configuration. */
   readonly applied: Index;
   readonly confState: ConfState;
-  /** `hasId`: the store's timeline has one. `nextId`: random. */
-  readonly timeline: { readonly hasId: boolean; readonly nextId: string };
+  readonly timeline: {
+    /** True if the store's timeline has an id. */
+    readonly hasId: boolean;
+    /** Two random ids. The second one names the store's timeline, if need be. */
+    readonly nextId: string;
+    readonly parentId: string;
+    /** The store's revision. Undefined at a read-only cluster, which gets its timelines from the primary. */
+    readonly revision: Revision | undefined;
+  };
   /** They replace the member's stored ones. Undefined keeps those, as etcd does. */
   readonly peerUrls?: readonly string[] | undefined;
 }
@@ -68,9 +75,13 @@ export function loneLog(
     const update = { ...promotion, peerUrls, isPromote: false };
     change(ConfChangeType.UpdateNode, memberId, encodeChangeContext(memberId, update));
   }
-  // Without an id, nobody knows a position on the old timeline.
-  if (timeline.hasId || hasRoleEntry(log, applied))
-    for (const data of forcedTimelineEntries(timeline.nextId)) add(EntryType.Normal, data);
+  const { revision, nextId: id } = timeline;
+  const hasId = timeline.hasId || hasRoleEntry(log, applied);
+  // An only member has lost nothing. Each entry takes at most one revision.
+  const lastRevision = ids.length > 1 && revision !== undefined ? revision + last - applied : undefined;
+  const parentId = hasId ? undefined : timeline.parentId;
+  if (hasId || lastRevision !== undefined)
+    for (const data of forcedTimelineEntries({ id, lastRevision, parentId })) add(EntryType.Normal, data);
   return { entries, hardState: { ...hardState, commit: last + entries.length } };
 }
 

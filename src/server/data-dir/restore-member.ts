@@ -86,7 +86,11 @@ export async function restoreMember(
     flags.checkRevision?.(snapshotRecord.revision);
     const dataId = flags.dataId ?? newDataId();
     const backupId = backupIdOf(snapshotRecord, flags);
-    const timeline = { id: `restored-${backupId}`, bump: flags.revisionBump };
+    const timeline = {
+      id: `restored-${backupId}`,
+      bump: flags.revisionBump,
+      keepsHistory: flags.keepsHistory,
+    };
     await withClosedStore(store, silentLogger, (opened) => startTimeline(opened, snapshotRecord, timeline));
     writeLineage(unfinished, { dataId, backupId, replayedIndex, inLog: true, known: {} });
     keepEtcdOut(unfinished);
@@ -146,9 +150,9 @@ async function resolveHost(host: string): Promise<readonly string[]> {
 /** The same for all members that are restored from one backup with the same command. */
 function backupIdOf(
   { content, revision }: RestoredSnapshotRecord & { readonly revision: Revision },
-  { revisionBump }: RestoreFlags,
+  { revisionBump, keepsHistory }: RestoreFlags,
 ): string {
-  const parts = [content, revision, revisionBump].join(" ");
+  const parts = [content, revision, revisionBump, ...(keepsHistory ? ["history"] : [])].join(" ");
   return createHash("sha256").update(parts).digest("hex").slice(0, 16);
 }
 

@@ -36,6 +36,8 @@ export interface RestoreFlags {
   readonly advertisePeerUrls: readonly string[];
   /** Added to the revision. 0: the revision stays, with its history. */
   readonly revisionBump: number;
+  /** True if the revisions before the bump stay readable. By default, they count as compacted. */
+  readonly keepsHistory?: boolean;
   readonly skipHashCheck: boolean;
   /** Both ids are given for members that have agreed on their ids. */
   readonly clusterId?: ClusterId;

@@ -22,7 +22,7 @@ import {
   encodeReplicationRecord,
   replicationKey,
 } from "../../core/timelines/record.js";
-import { branch, newTimeline, reachedTimelines } from "../../core/timelines/timelines.js";
+import { branch, newTimeline, reachedTimelines, unknownTimeline } from "../../core/timelines/timelines.js";
 import { StandbyState, UsageLimits } from "../../gen/quorate.js";
 import type { FileBytes } from "./bbolt/reader.js";
 import { fillStore, flushStore } from "./fill-store.js";
@@ -67,17 +67,23 @@ export const importLimits: ImportChoices["importOther"] = (bucket, { value }, ta
   target.setState(usageLimitsKey, UsageLimits.encode(UsageLimits.decode(value)).finish());
 };
 
+interface RestoredTimeline {
+  readonly id: string;
+  readonly bump: number;
+  readonly keepsHistory?: boolean | undefined;
+}
+
 /**
  * Makes a restored store a primary on a timeline of its own. Its former standbys still find the position that they share with it. `id`
  * is the same for all members that are restored together, and stands until their cluster has drawn a random one.
  *
- * `bump` is added to the revision. Everything before it then counts as compacted, so that watches and caches of the old cluster notice
- * that they may have missed something.
+ * `bump` is added to the revision. That leaves a gap (core/mvcc/gaps.ts), so watches and caches that have seen a lost write notice it.
+ * Without `keepsHistory`, everything before the gap counts as compacted too, as in etcd.
  */
 export async function startTimeline(
   store: RevisionStore,
   snapshotRecord: SnapshotRecord,
-  { id, bump }: { readonly id: string; readonly bump: number },
+  { id, bump, keepsHistory }: RestoredTimeline,
 ): Promise<void> {
   const revision = decodeNumber(store.getState(revisionKey), 1);
   const { timelines: listed } = decodeReplicationRecord(store.getState(replicationKey));
@@ -85,8 +91,7 @@ export async function startTimeline(
   // A store without a write or a timeline may still become a standby.
   if (revision + bump > 1 || timelines.length > 0) {
     const next = { ...newTimeline(id, bump > 1 ? revision + bump : 0), isProvisional: true };
-    // The timeline before the restore may have had no id.
-    const before = timelines.length > 0 ? timelines : [newTimeline(`before-${id}`)];
+    const before = timelines.length > 0 ? timelines : [unknownTimeline(id)];
     const record = {
       ...decodeReplicationRecord(undefined),
       timelines: branch({ timelines: before, revision }, next, 0),
@@ -95,9 +100,7 @@ export async function startTimeline(
   } else store.setState(replicationKey, undefined);
   // Replayed entries have raised it, but the new log does not have them.
   store.setState(featureVersionKey, undefined);
-  if (bump > 0) {
-    store.setState(revisionKey, encodeNumber(revision + bump));
-    store.setState(scheduledCompactionKey, encodeNumber(revision + bump));
-  }
+  if (bump > 0) store.setState(revisionKey, encodeNumber(revision + bump));
+  if (bump > 0 && !keepsHistory) store.setState(scheduledCompactionKey, encodeNumber(revision + bump));
   await flushStore(store, snapshotRecord);
 }

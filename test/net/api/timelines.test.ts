@@ -53,6 +53,34 @@ test("a restart keeps the timeline, and each restore of one file starts another"
   expect(ids.size).toBe(4);
 });
 
+test("a plain restore keeps the history, reuses no revision, and cancels the watch of a client that has seen a lost write", async () => {
+  const directory = await tempPathForTest("timelines");
+  const [file, copy] = [join(directory, "backup.db"), join(directory, "copy")];
+  const original = await server(join(directory, "original"));
+  for (const value of ["old", "saved"]) await original.client().kv.put("a", value);
+  await run(["snapshot", "save", file, `--endpoints=${original.endpoint}`]);
+  const lost = (await original.client().kv.put("a", "lost")).header!.revision;
+  await run(["snapshot", "restore", file, "--data-dir", copy], { program: "etcdutl" });
+  const restored = await server(copy);
+  expect((await restored.client().kv.put("a", "new")).header!.revision).toBeGreaterThan(lost);
+  const at = `--endpoints=${restored.endpoint}`;
+  expect(String((await run(["get", "a", "--rev=2", at])).out)).toBe("a\nold\n");
+  expect((await run(["watch", "a", `--rev=${lost + 1n}`, at])).error).toContain("has been compacted");
+});
+
+test("a forced survivor keeps its history, and reuses no revision of the writes that it lacks", async () => {
+  const dataDir = await tempPathForTest("timelines");
+  const before = await server(dataDir);
+  for (const value of ["old", "kept"]) await before.client().kv.put("a", value);
+  await before.client().cluster.memberAdd(["http://127.0.0.1:1"], { learner: true });
+  await before.stop();
+  const survivor = await server(dataDir, true);
+  expect((await survivor.client().kv.put("a", "new")).header!.revision).toBeGreaterThan(100_000_000n);
+  const at = `--endpoints=${survivor.endpoint}`;
+  expect(String((await run(["get", "a", "--rev=2", at])).out)).toBe("a\nold\n");
+  expect((await run(["watch", "a", "--rev=5", at])).error).toContain("has been compacted");
+});
+
 test("--force-new-cluster starts a timeline, because the lost members may have had more writes", async () => {
   const directory = await tempPathForTest("timelines");
   const before = await server(directory);

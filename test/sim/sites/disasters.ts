@@ -100,7 +100,7 @@ export class Disasters {
     const failsOver = isStandbyAhead || this.dice.chance(0.5);
     if (failsOver && !(await this.promote(next))) return;
     const canAskAtOnce = this.drawLink(old, next);
-    // A forced cluster uses the revisions of lost writes again.
+    // Clients may have seen the writes that a forced cluster lacks.
     findings.waive("one value", "compare", "watch", "rising", "lost wait");
     chronicle.promoting({ isPlanned: false });
     chronicle.isDiscarding = failsOver;

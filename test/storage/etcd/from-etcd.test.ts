@@ -57,6 +57,7 @@ describe("a backup of an etcd cluster", () => {
       const peers = target.members.map(({ name, peerPort }) => `${name}=http://127.0.0.1:${peerPort}`).join();
       for (const { name, dataDir, peerPort } of target.members) {
         const own = [
+          "--bump-revision=0",
           "--name",
           name,
           "--data-dir",

@@ -112,10 +112,11 @@ export function memberArgs(
   return isAtLeast(binary.version, 3, 5) ? args : [...args, "--logger", "zap"];
 }
 
-/** The flags of `snapshot restore` for a cluster of `member` alone. */
+/** The flags of `snapshot restore` for a cluster of `member` alone, at exactly the restored revision. */
 export function restoreFlagsOf(member: MemberPlan): readonly string[] {
   const peerUrl = advertisedPeerUrl(member);
   return [
+    "--bump-revision=0",
     `--name=${member.name}`,
     `--data-dir=${member.dataDir}`,
     `--initial-cluster=${member.name}=${peerUrl}`,

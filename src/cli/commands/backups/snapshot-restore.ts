@@ -9,7 +9,7 @@ import { formatId } from "../../../member/cluster/ids.js";
 import { type RestoredCluster, restoreMember } from "../../../server/data-dir/restore-member.js";
 import type { RestoreFlags } from "../../../server/data-dir/stored-backups.js";
 import { dataDirOf, separateWalDirOf } from "../../../server/flags/data-dir-flag.js";
-import type { CommandSpec } from "../../command.js";
+import type { CommandContext, CommandSpec } from "../../command.js";
 import { badArguments, cliError, onlyArgument } from "../../failure.js";
 import { log, loggerOf } from "../../global-flags.js";
 import { refuseOwnDataDir, withSnapshotFile } from "../../snapshot-file.js";
@@ -17,8 +17,16 @@ import { restoreChoicesOf, restoreFlags } from "./restore-flags.js";
 
 /** Revisions stay far below 2^53, up to which numbers are exact. */
 const revisionBumpMax = 2 ** 52;
-/** More than the writes that the backups can lack. */
+/** More than the writes that a snapshot or the backups can lack. */
 const unarchivedWritesMax = 1e9;
+
+/**
+ * The revisions that a restore skips by default, because clients may have seen them with lost writes. `knownLost`: the distance to the
+ * highest revision in the backups. It is rounded, so members that are restored one by one agree even while those backups grow.
+ */
+function usualBump(knownLost: number): number {
+  return (1 + Math.round(knownLost / unarchivedWritesMax)) * unarchivedWritesMax;
+}
 
 /** A bump that reuses revisions would hide the restore from etcd's clients, and let fencing tokens fall. */
 function checkBump(bump: number, restored: Revision, highest: Revision): void {
@@ -27,6 +35,16 @@ function checkBump(bump: number, restored: Revision, highest: Revision): void {
     `--bump-revision ${bump} is too small: the restored state has revision ${restored}, and the backups reach revision ${highest}, ` +
       `so clients would keep stale data. Restore all members with --bump-revision ${highest - restored + unarchivedWritesMax}`,
   );
+}
+
+/** Undefined without the flag. Errors: CliFailure. */
+function givenBumpOf(flags: CommandContext["flags"]): number | undefined {
+  const bump = flags.number("bump-revision");
+  if (bump < 0 || bump > revisionBumpMax)
+    throw badArguments(`--bump-revision is not between 0 and ${revisionBumpMax}`);
+  if (bump > 0 !== flags.bool("mark-compacted"))
+    throw badArguments("--mark-compacted required if --revision-bump > 0");
+  return flags.isGiven("bump-revision") ? bump : undefined;
 }
 
 export const snapshotRestoreCommand: CommandSpec = {
@@ -55,7 +73,10 @@ export const snapshotRestoreCommand: CommandSpec = {
     textFlag("initial-cluster", "all members, as name=URL,name=URL", "default=http://localhost:2380"),
     textFlag("initial-cluster-token", "token of the new cluster", "etcd-cluster"),
     textFlag("initial-advertise-peer-urls", "peer URLs of the member", "http://localhost:2380"),
-    intFlag("bump-revision", "add this to the revision"),
+    intFlag(
+      "bump-revision",
+      "add this to the revision; 0 if no write was lost (default: a billion or more, and the history stays)",
+    ),
     switchFlag(
       "mark-compacted",
       "count everything before the new revision as compacted (required with --bump-revision)",
@@ -65,13 +86,7 @@ export const snapshotRestoreCommand: CommandSpec = {
   ],
   async run({ flags, host, positional }) {
     const path = onlyArgument(positional, "snapshot restore requires exactly one argument");
-    const revisionBump = flags.number("bump-revision");
-    if (revisionBump < 0 || revisionBump > revisionBumpMax) {
-      throw badArguments(`--bump-revision is not between 0 and ${revisionBumpMax}`);
-    }
-    if (revisionBump > 0 !== flags.bool("mark-compacted")) {
-      throw badArguments("--mark-compacted required if --revision-bump > 0");
-    }
+    const givenBump = givenBumpOf(flags);
     const { until, identityFile, skipHashCheck } = restoreChoicesOf(flags);
     const name = flags.text("name");
     const dataDir = dataDirOf(flags);
@@ -83,7 +98,8 @@ export const snapshotRestoreCommand: CommandSpec = {
       initialCluster: flags.text("initial-cluster"),
       initialClusterToken: flags.text("initial-cluster-token"),
       advertisePeerUrls: flags.text("initial-advertise-peer-urls").split(","),
-      revisionBump,
+      revisionBump: givenBump ?? usualBump(0),
+      keepsHistory: givenBump === undefined,
       skipHashCheck,
     };
     refuseOwnDataDir(path);
@@ -95,9 +111,10 @@ export const snapshotRestoreCommand: CommandSpec = {
         const options = { identityFile, logger: loggerOf(host) };
         backupThread.sizeForCommand();
         const found = await findRestore(path, until, options);
+        const revisionBump = givenBump ?? usualBump(found.highestRevision - found.revision);
         const checkRevision = (revision: Revision) =>
           checkBump(revisionBump, revision, found.highestRevision);
-        cluster = await found.restore({ ...member, checkRevision });
+        cluster = await found.restore({ ...member, revisionBump, checkRevision });
       } else if (until.kind === "newest")
         cluster = await withSnapshotFile(path, (file) => restoreMember(file, member));
       else throw badArguments("--to-revision and --to-time need the directory of --backup-dir, not a file");
