@@ -15,7 +15,7 @@ import { type BenchOptions, parseOptions, usage } from "./options.js";
 import { measurePauses, pausesText } from "./profile/pauses.js";
 import { measureProfiles } from "./profile/profile.js";
 import { measureSteps } from "./profile/steps.js";
-import { writeDocs } from "./report/docs.js";
+import { publishedResult, writeDocs } from "./report/docs.js";
 import {
   type RowResult,
   resultsDirectory,
@@ -110,7 +110,7 @@ async function runWide(bench: Bench, servers: Partial<Record<Side, ServerBinary>
     ...{ kind: "wide", startedAt: new Date().toISOString(), seed, runs, quick },
     ...{ versions: versionsOf(servers), machine, rows: [] },
   };
-  const path = resultPath(options, "wide");
+  const path = options.writeDocs ? publishedResult : resultPath(options, "wide");
   say(`--seed ${seed}`);
   try {
     await measureWide(bench, launchesOf(servers), (row) => {

@@ -2,7 +2,6 @@
 import { randomInt } from "node:crypto";
 import { parseArgs } from "node:util";
 import { lastRelease } from "../test/support/releases.js";
-import { published } from "./report/published.js";
 
 export type LoadClient = "grpc-go" | "lean";
 
@@ -46,11 +45,10 @@ export interface BenchOptions {
 export const usage = `npm run bench -- [options]
 
 The table of rows beside an etcd: the one in PATH, or that of the variable QUORATE_COMPAT_ETCD.
-  --runs N           interleaved runs of each row (5; 1 with --quick or --warm); at a moderate load, a run is ten turns of half a second
+  --runs N           interleaved runs of each row (5; 3 with --wide; 1 with --quick or --warm); at a moderate load, a run is ten turns of half a second
   --quick            short runs, nothing with a million keys
-  --only PATTERN     rows whose id matches (a regular expression); --list shows the ids; also with --published
-  --published        the rows of docs/reference/performance.md but those of --warm, in about 25 minutes with --runs 3
-  --moderate         only the rows at a moderate load, in which the servers take turns; also with --published
+  --only PATTERN     rows whose id matches (a regular expression); --list shows the ids
+  --moderate         only the rows at a moderate load, in which the servers take turns
   --warm             in place of the other rows: the first minutes, the steady state and lists under Kubernetes' load; 17 minutes a run
   --client NAME      grpc-go, or lean (HTTP/2 with nothing around it)
   --dir DIRECTORY    where the servers keep their data while they run (the system's temporary directory)
@@ -58,12 +56,12 @@ The table of rows beside an etcd: the one in PATH, or that of the variable QUORA
   --against [COMMIT] beside an older commit of this repository in place of etcd; the last release if none is named
   --against FILE     beside another build; bin/etcd shows how well two equal builds agree
   --out FILE         where the figures go as JSON (bench/results/<kind>.tmp.json)
-  --write-docs       put the figures of table.json, moderate.json and warm.json in bench/results into docs/reference/performance.md and
-                     README.md; alone: measure nothing
 Instead of the table:
   --wide             each feature through each interface, sorted by the ratio to etcd, with the mean; about 10 minutes; status 1 if a
                      row fails; takes --only, --runs, --against, and --quick for a tenth of each size
   --seed N           gives the sizes of --wide (random)
+  --write-docs       with --wide: put its figures into bench/results/wide.json, docs/reference/performance.md and README.md;
+                     alone: write the two documents again from that file
   --gate             the rows that users feel most, beside the last release or --against, in at most 30 minutes; status 1 if one is
                      slower, 3 if one is undecided; --only selects among them; --runs is the least number of pairs of clusters (3)
   --growth           how cost grows with clients, value size, keys and members
@@ -77,13 +75,8 @@ Instead of the table:
 
 const runsDefault = 5;
 const gateRuns = 3;
+const wideRuns = 3;
 const seedsCount = 1_000_000;
-
-/** Matches the published rows that `only` matches. */
-function publishedRows(only: RegExp): RegExp {
-  const ids = published.map(({ id }) => id).filter((id) => only.test(id));
-  return new RegExp(`^(${ids.join("|")})$`);
-}
 
 /** `--against` may stand without a commit. */
 function withRelease(args: readonly string[]): string[] {
@@ -103,7 +96,6 @@ export function parseOptions(args: readonly string[], temporaryDirectory: string
       moderate: { type: "boolean", default: false },
       warm: { type: "boolean", default: false },
       only: { type: "string" },
-      published: { type: "boolean", default: false },
       client: { type: "string", default: "grpc-go" },
       dir: { type: "string", default: temporaryDirectory },
       server: { type: "string" },
@@ -126,15 +118,18 @@ export function parseOptions(args: readonly string[], temporaryDirectory: string
   if (positionals.length > 0 && !values.micro) throw new Error(`not understood: ${positionals.join(" ")}`);
   if (values.client !== "grpc-go" && values.client !== "lean") throw new Error(`no client ${values.client}`);
   const runs = Number(
-    values.runs ?? (values.quick || values.warm ? 1 : values.gate ? gateRuns : runsDefault),
+    values.runs ??
+      (values.quick || values.warm ? 1 : values.gate ? gateRuns : values.wide ? wideRuns : runsDefault),
   );
   if (!Number.isInteger(runs) || runs < 1) throw new Error(`--runs ${values.runs} is not a count`);
   const seed = Number(values.seed ?? randomInt(seedsCount));
   if (!Number.isSafeInteger(seed) || seed < 0) throw new Error(`--seed ${values.seed} is not a whole number`);
-  if (values.against !== undefined && values["write-docs"])
-    throw new Error("the docs have figures beside etcd, not beside a commit");
   const only = new RegExp(values.only ?? positionals[0] ?? "");
   const docsAlone = values["write-docs"] && args.length === 1;
+  const isWholeTable =
+    values.wide && [values.only, values.against, values.server, values.out].every((one) => one === undefined);
+  if (values["write-docs"] && !docsAlone && !isWholeTable)
+    throw new Error("--write-docs needs --wide, without --only, --against, --server and --out");
   const modes = (
     ["help", "list", "micro", "wide", "gate", "growth", "profile", "pauses", "steps", "backups"] as const
   ).filter((mode) => values[mode]);
@@ -148,7 +143,7 @@ export function parseOptions(args: readonly string[], temporaryDirectory: string
     quick: values.quick,
     moderate: values.moderate,
     warm: values.warm,
-    only: values.published ? publishedRows(only) : only,
+    only,
     seed,
     client: values.client,
     directory: values.dir,

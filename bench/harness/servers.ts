@@ -158,10 +158,7 @@ export async function measureRestart(
 }
 
 /** Adds a learner, and removes it when it has all keys. Returns the milliseconds between. */
-export async function measureJoin(
-  { processes, endpoints }: BenchCluster,
-  timeoutMs = Infinity,
-): Promise<number> {
+export async function measureJoin({ processes, endpoints }: BenchCluster): Promise<number> {
   const [clientPort, peerPort] = (await freePorts(2)) as [number, number];
   const dataDir = join(dirname(processes.plan(0).dataDir), "learner");
   const plan = { name: "learner", dataDir, clientPort, peerPort, advertisedPeerPort: peerPort };
@@ -179,8 +176,6 @@ export async function measureJoin(
     };
     while ((await revisionOf()) < header!.revision) {
       if (!learner.running) throw new Error(`the learner ended: ${learner.stderr.tail(5)}`);
-      if (performance.now() - startedMs > timeoutMs)
-        throw new Error(`the learner has not caught up in time: ${learner.stderr.tail(5)}`);
       await delay(leaderPollMs);
     }
     return performance.now() - startedMs;

@@ -1,13 +1,23 @@
-/** Writes the published figures of bench/results into the documents, between the marks that stand there. */
+/** Writes the figures of the wide table into the documents, between the marks that stand there. */
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { repositoryRoot } from "../../test/support/processes/server-binary.js";
-import { rows } from "../suites/rows.js";
-import { type Metric, metrics } from "./metrics.js";
-import { hasEnoughWrites, type PublishedFigure, published, writesOf } from "./published.js";
-import { readmeSections } from "./readme.js";
-import { type RowResult, readResult, resultsDirectory, type TableResult } from "./results.js";
-import { type Cell, figure, floorCell, formatFigure, machineLine, markdownTable, rowRatio } from "./table.js";
+import { resultsDirectory, type Side, type WideResult, type WideRow } from "./results.js";
+import { type Cell, formatFigure, markdownTable } from "./table.js";
+import {
+  byInterface,
+  causeOf,
+  conditionsOf,
+  figureCells,
+  figureOf,
+  isJob,
+  meanOf,
+  sketchNote,
+  worstFirst,
+} from "./wide-table.js";
+
+export const publishedResult = join(resultsDirectory, "wide.json");
+const worstRowsCount = 3;
 
 /** The document with the text between the marks of `name` replaced. Throws if the marks are missing. */
 export function replaceSection(document: string, name: string, text: string, gap = "\n\n"): string {
@@ -19,70 +29,57 @@ export function replaceSection(document: string, name: string, text: string, gap
   return `${document.slice(0, from + begin.length)}${gap}${text}${gap}${document.slice(to)}`;
 }
 
-/** Metrics of which a row has several. */
-const titled: ReadonlyMap<Metric, string> = new Map([
-  ["serverCpu", "CPU time per request"],
-  ["cpu", "CPU time"],
-  ["p50", "p50"],
-  ["p99", "p99"],
-  ["duration", "time of a list"],
-]);
+/** Beside the figures that are not in the mean, users ask for these jobs. */
+const isHeadline = (row: WideRow): boolean =>
+  !isJob(row) || row.requests !== undefined || row.id === "member-restart-large";
 
-const stateNames = { cold: "first two minutes", burst: "after a burst" } as const;
+const cellsOf = (row: WideRow): readonly Cell[] => [row.title, ...figureCells(row), causeOf(row)];
 
-/** A row that is measured in turns gets the name of its state. */
-function titleOf({ id, title }: RowResult): string {
-  const row = rows.find((one) => one.id === id);
-  if (row?.kind !== "steady" || typeof row.state !== "string") return row?.title ?? title;
-  return `${row.title}, ${stateNames[row.state]}`;
+function meanCells(title: string, rows: readonly WideRow[]): readonly Cell[] {
+  return [`**${title}**`, "", "", `**${formatFigure(meanOf(rows))}**`, "", ""];
 }
 
-function cellsOf(row: RowResult, { metric, limit }: PublishedFigure): readonly Cell[] {
-  const count = metric === "p99" ? ` of ${formatFigure(writesOf(row))} writes` : "";
-  const name = titled.has(metric) ? `${titleOf(row)} (${titled.get(metric)}${count})` : titleOf(row);
-  const leftOut = row.leftOut ?? (hasEnoughWrites(row, metric) ? undefined : "too few writes");
-  if (leftOut !== undefined) return [name, "", "", "", "", `left out: ${leftOut}`];
-  const { unit } = metrics[metric];
-  const cell = (value: number | undefined): Cell => `${formatFigure(value)} ${unit}`;
+function headlineRows(rows: readonly WideRow[]): readonly (readonly Cell[])[] {
+  const headlines = rows.filter(isHeadline);
+  const [memory, others] = [
+    headlines.filter((row) => row.unit === "MB"),
+    headlines.filter((row) => row.unit !== "MB"),
+  ];
+  const ordered = [...others.filter((row) => !isJob(row)), ...others.filter(isJob), ...memory];
+  return [meanCells(`All ${rows.filter(isJob).length} jobs: geometric mean`, rows), ...ordered.map(cellsOf)];
+}
+
+export function pageRows(rows: readonly WideRow[]): readonly (readonly Cell[])[] {
   return [
-    name,
-    ...[cell(figure(row, "ours", metric)), cell(figure(row, "etcd", metric))],
-    ...[formatFigure(rowRatio(row, metric)), floorCell(row, metric), limit],
+    ...headlineRows(rows),
+    ...byInterface(rows).flatMap(([name, jobs]) => [
+      meanCells(`${name}: mean of ${jobs.length} jobs, and the worst`, jobs),
+      ...worstFirst(jobs).slice(0, worstRowsCount).map(cellsOf),
+    ]),
   ];
 }
 
-/** The conditions of the run and its published figures. A row that the run did not measure is left out. */
-export function tableText(result: TableResult): string {
-  const noise = result.quick ? " Short runs (`--quick`): a sketch only." : "";
-  const lines = published.flatMap((one) => {
-    const row = result.rows.find(({ id }) => id === one.id);
-    return row === undefined ? [] : [cellsOf(row, one)];
-  });
-  return [
-    `${machineLine(result)} Load generator: ${result.client}. ${result.runs} run${result.runs === 1 ? "" : "s"} of each row.${noise}`,
-    markdownTable([["", "quorate", "etcd", "ratio", "floor", "limited by"], ...lines]),
-  ].join("\n\n");
+function readmeTable(result: WideResult): string {
+  const header = [
+    sketchNote(result),
+    `quorate ${result.versions.ours}`,
+    `etcd ${result.versions.etcd}`,
+    "ratio",
+  ];
+  return markdownTable([header, ...headlineRows(result.rows).map((cells) => cells.slice(0, header.length))]);
 }
 
-/** Each row stays only in the newest result that has it. A result without rows is dropped. */
-export function newestRows(results: readonly TableResult[]): readonly TableResult[] {
-  const isOutdated = ({ startedAt }: TableResult, { id }: RowResult): boolean =>
-    results.some((other) => other.startedAt > startedAt && other.rows.some((row) => row.id === id));
-  return results
-    .map((result) => ({ ...result, rows: result.rows.filter((row) => !isOutdated(result, row)) }))
-    .filter((result) => result.rows.length > 0);
-}
-
-async function kept(...names: readonly string[]): Promise<readonly TableResult[]> {
-  const results = await Promise.all(names.map((name) => readResult(join(resultsDirectory, name))));
-  return newestRows(results.filter((result) => result?.kind === "table"));
+function emptyMemory({ rows }: WideResult, side: Side): string {
+  return `${figureOf(rows.find(({ id }) => id === "resident-empty")!, side)?.toFixed(0)} MB`;
 }
 
 /** The text that each document must have, by its path. */
 export async function currentDocs(): Promise<ReadonlyMap<string, string>> {
-  const results = await kept("warm.json", "moderate.json", "table.json");
-  const tables = results.map(tableText).join("\n\n");
-  const { speed, memory } = readmeSections(results);
+  const result = JSON.parse(await readFile(publishedResult, "utf8")) as WideResult;
+  const header = ["", "quorate", "etcd", "ratio", "floor", "why it is slower"];
+  const tables = `${conditionsOf(result)}\n\n${markdownTable([header, ...pageRows(result.rows)])}`;
+  const speed = readmeTable(result);
+  const memory = `${emptyMemory(result, "ours")}, where etcd takes ${emptyMemory(result, "etcd")}`;
   const reference = join(repositoryRoot, "docs/reference/performance.md");
   const readme = join(repositoryRoot, "README.md");
   return new Map([

@@ -1,5 +1,5 @@
 /** The files of bench/results: their types, reading and writing. */
-import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { MachineFacts } from "../../test/support/processes/proc.js";
 import { repositoryRoot } from "../../test/support/processes/server-binary.js";
@@ -162,9 +162,4 @@ export function formatResult(result: BenchResult): string {
 /** Measurements are kept with four digits. */
 function roundFigures(_key: string, value: unknown): unknown {
   return typeof value === "number" && !Number.isInteger(value) ? Number(value.toPrecision(4)) : value;
-}
-
-export async function readResult(path: string): Promise<BenchResult | undefined> {
-  const text = await readFile(path, "utf8").catch(() => undefined);
-  return text === undefined ? undefined : (JSON.parse(text) as BenchResult);
 }

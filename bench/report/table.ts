@@ -23,7 +23,7 @@ export function rowRatio(row: RowResult, metric: Metric): number | undefined {
 }
 
 /** The floor divided by etcd. Empty in a row without the floor. */
-export function floorCell(row: RowResult, metric: Metric): Cell {
+function floorCell(row: RowResult, metric: Metric): Cell {
   if (row.samples.floor === undefined) return "";
   return formatFigure(ratio(figure(row, "floor", metric), figure(row, "etcd", metric)));
 }

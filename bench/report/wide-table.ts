@@ -9,7 +9,7 @@ export function figureOf({ samples, failure }: WideRow, side: Side): number | un
   return failure === undefined && samples[side] !== undefined ? median(samples[side]) : undefined;
 }
 
-export function ratioOf(row: WideRow, side: Side = "ours"): number | undefined {
+function ratioOf(row: WideRow, side: Side = "ours"): number | undefined {
   return ratio(figureOf(row, side), figureOf(row, "etcd"));
 }
 
@@ -31,7 +31,7 @@ export function byInterface(rows: readonly WideRow[]): readonly (readonly [strin
   return [...Map.groupBy(rows.filter(isJob), (row) => row.through!)];
 }
 
-export function figureCell(row: WideRow, side: Side): Cell {
+function figureCell(row: WideRow, side: Side): Cell {
   const value = figureOf(row, side);
   const rate = row.requests && value && ` (${formatFigure((1_000 * row.requests) / value)} /s)`;
   return `${formatFigure(value)} ${row.unit}${rate || ""}`;
@@ -57,9 +57,11 @@ export function progressLine(row: WideRow): string {
   return [row.id, ...figureCells(row), row.failure ?? ""].join("  ").trimEnd();
 }
 
+export const sketchNote = ({ quick }: WideResult): string =>
+  quick ? "Short runs (`--quick`): a sketch only." : "";
+
 export function conditionsOf(result: WideResult): string {
-  const sketch = result.quick ? " Short runs (`--quick`): a sketch only." : "";
-  return `${machineLine(result)} Seed ${result.seed}.${sketch}`;
+  return `${machineLine(result)} Seed ${result.seed}. ${sketchNote(result)}`.trimEnd();
 }
 
 export function wideText(result: WideResult): string {

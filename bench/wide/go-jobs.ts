@@ -3,9 +3,9 @@ import { join } from "node:path";
 import { freePorts } from "../../test/support/network/ports.js";
 import { TestProcess } from "../../test/support/processes/child-process.js";
 import { repositoryRoot } from "../../test/support/processes/server-binary.js";
-import { measureJoin, measureRestart, residentMb } from "../harness/servers.js";
+import { measureRestart, residentMb } from "../harness/servers.js";
 import { type Job, on, onBothStores, type Run, storePrefix } from "./job.js";
-import { go, goArguments, jobMsMax, timeGo } from "./programs.js";
+import { go, goArguments, timeGo } from "./programs.js";
 
 const stored = (job: string) => go(job, { prefix: storePrefix });
 const restart = ({ cluster, bench }: Run) => measureRestart(cluster, bench.generator);
@@ -143,12 +143,6 @@ const storeReads: readonly Job[] = [
 /** These come after all other jobs on the stores, because they change the history or the process. */
 export const upkeepJobs: readonly Job[] = [
   ...onBothStores({ id: "go-hash", title: "hash of {keys} keys", run: go("hash") }, 100),
-  {
-    ...on("large", "member-join", "a new member copies {keys} keys", ({ cluster }) =>
-      measureJoin(cluster, jobMsMax),
-    ),
-    isOnce: true,
-  },
   on("small", "member-restart-small", "restart until the first read, {keys} keys", restart),
   on("large", "member-restart-large", "restart until the first read, {keys} keys of {bytes} B", restart),
   on("small", "go-compact-small", "compaction of {keys} old values", go("compact")),

@@ -1,4 +1,5 @@
 /** Measures the wide table: the jobs of each stage on its clusters, and then the figures that are not times of jobs. */
+import { getPriority, setPriority } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
 import { enableRoot } from "../../test/support/clients/enable-auth.js";
 import { threadsCpuSeconds } from "../../test/support/processes/proc.js";
@@ -64,6 +65,8 @@ export async function measureWide(
     throw new Error(`no row matches ${only.source}`);
   // With this variable, each start of Node.js reads a file of certificates. Most hosts do not have it.
   delete process.env.NODE_EXTRA_CA_CERTS;
+  // Where it may, a member with the default priority raises its own, and etcd does not.
+  setPriority(Math.max(1, getPriority()));
   await goProgram();
   for (const [stage, chosen] of Map.groupBy(
     jobs.filter(({ id }) => only.test(id)),
@@ -91,7 +94,6 @@ async function prepare(bench: Bench, cluster: BenchCluster, stage: StageName): P
 }
 
 async function measureJob(bench: Bench, clusters: Clusters, job: ListedJob): Promise<WideRow> {
-  const { runsMax = Infinity }: Stage = stages[job.stage];
   const size = sizeOf(job, bench.options);
   const samples: WideRow["samples"] = {};
   const row: WideRow = {
@@ -106,7 +108,7 @@ async function measureJob(bench: Bench, clusters: Clusters, job: ListedJob): Pro
   ]);
   if (job.floor !== undefined) turns.push(["floor", clusters[0]!, job.floor]);
   await settle(clusters.map((cluster) => ({ cpuSeconds: () => sumOf(cluster, threadsCpuSeconds) })));
-  for (let round = 0; round < (job.isOnce ? 1 : Math.min(bench.options.runs, runsMax)); round++) {
+  for (let round = 0; round < (job.isOnce ? 1 : bench.options.runs); round++) {
     for (const [side, cluster, work] of inRandomOrder(turns)) {
       try {
         samples[side] = [...(samples[side] ?? []), await runOnce(bench, cluster, job, work, round)];

@@ -56,7 +56,7 @@ describe("options", () => {
 
   test("--write-docs alone measures nothing", () => {
     expect(parseOptions(["--write-docs"], "/tmp").mode).toBe("docs");
-    expect(parseOptions(["--write-docs", "--quick"], "/tmp").mode).toBe("table");
+    expect(parseOptions(["--write-docs", "--wide"], "/tmp").mode).toBe("wide");
   });
 
   test.each([
@@ -64,6 +64,8 @@ describe("options", () => {
     [["--client", "curl"], "no client curl"],
     [["--growth", "--profile"], "choose one"],
     [["--gate", "--warm"], "choose one"],
+    [["--write-docs", "--quick"], "--write-docs needs --wide"],
+    [["--write-docs", "--wide", "--only", "go-put"], "--write-docs needs --wide"],
     [["put"], "not understood: put"],
     [["--rnus", "3"], "--rnus"],
   ])("%s is refused", (args, message) => {

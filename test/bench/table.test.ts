@@ -1,12 +1,7 @@
 /** The table is what people read of a benchmark: a miss must be called a miss, and what was not measured left empty. */
-import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { parseOptions } from "../../bench/options.js";
-import { currentDocs, newestRows, replaceSection, tableText } from "../../bench/report/docs.js";
 import type { Target } from "../../bench/report/metrics.js";
-import { published } from "../../bench/report/published.js";
-import { readmeSections } from "../../bench/report/readme.js";
-import type { RowResult, TableResult } from "../../bench/report/results.js";
+import type { RowResult } from "../../bench/report/results.js";
 import {
   ceiling,
   formatFigure,
@@ -168,119 +163,7 @@ describe("tables of growth", () => {
   });
 });
 
-describe("the document", () => {
-  const measured: TableResult = {
-    kind: "table",
-    startedAt: "2026-01-02T03:04:05.000Z",
-    client: "grpc-go",
-    runs: 5,
-    quick: true,
-    versions: { ours: "3.7.1", etcd: "3.7.0" },
-    machine: {
-      cpu: "Some CPU",
-      cores: 2,
-      memoryGb: 25,
-      kernel: "6.0",
-      node: "v20.0.0",
-      go: "go1.26",
-      sync: { p50Micros: 100, p99Micros: 200 },
-      loadBefore: 3.25,
-      loadAfter: 1,
-    },
-    rows: [put],
-  };
-
-  test("shows figures that exist: each is of a row, and of a metric that the row measures", () => {
-    for (const { id, metric } of published) {
-      const row = rows.find((one) => one.id === id);
-      expect(row, id).toBeDefined();
-      const single = {
-        restart: "restart",
-        resident: "resident",
-        hold: "perItem",
-        token: "withToken",
-        leaderless: "leaderless",
-      } as const;
-      const only = row!.kind in single ? single[row!.kind as keyof typeof single] : undefined;
-      if (row!.kind === "operation")
-        expect(row!.operation === "defrag" ? ["longest"] : ["duration", "peak"]).toContain(metric);
-      else if (row!.kind === "steady")
-        expect(row!.loads.length === 0 ? ["cpu"] : ["cpu", "p50", "p99"]).toContain(metric);
-      else if (row!.kind === "sustained")
-        expect([row!.pageKeys === undefined ? "cpu" : "duration", "p50", "p99"]).toContain(metric);
-      else if (only === undefined) expect(["throughput", "p50", "p99", "serverCpu"]).toContain(metric);
-      else expect(metric).toBe(only);
-    }
-  });
-
-  test("a section is replaced between its marks and nowhere else", () => {
-    const document = "a\n<!-- bench:x -->\nold\n<!-- /bench:x -->\nb\n";
-    expect(replaceSection(document, "x", "new")).toBe("a\n<!-- bench:x -->\n\nnew\n\n<!-- /bench:x -->\nb\n");
-    expect(() => replaceSection(document, "y", "new")).toThrow("no marks for y");
-  });
-
-  test("says under which conditions the figures were taken", () => {
-    const text = tableText(measured);
-    for (const fact of ["load average before the run 3.3", "grpc-go", "Some CPU", "--quick"])
-      expect(text).toContain(fact);
-    const lines = text.split("\n").filter((line) => line.startsWith("| put"));
-    expect(lines).toEqual([
-      "| put 256 B, 1 member, 100 clients | 20,000 /s | 8,000 /s | 2.5 |  | thread |",
-      "| put 256 B, 1 member, 100 clients (CPU time per request) | 40 µs | 100 µs | 0.4 |  | thread |",
-    ]);
-  });
-
-  test("shows the floor, and why a row is left out", () => {
-    const text = tableText({ ...measured, rows: [commit, leftOut] });
-    expect(text).toContain("(p50) | 3 ms | 2 ms | 1.5 | 0.5 | wake-ups |");
-    expect(text).toContain("| left out: no FUSE |");
-  });
-
-  test("takes each row from the newest run that has it", () => {
-    const whole = { ...measured, rows: [commit, put] };
-    const idsAfter = (startedAt: string) =>
-      newestRows([{ ...measured, startedAt, rows: [commit] }, whole]).map((one) =>
-        one.rows.map(({ id }) => id),
-      );
-    expect(idsAfter("2026-02-01")).toEqual([[commit.id], [put.id]]);
-    expect(idsAfter("2026-01-01")).toEqual([[commit.id, put.id]]);
-  });
-
-  test("says in which state a row at a moderate load was measured", () => {
-    const text = tableText({ ...measured, rows: [commit, { ...commit, id: "hosts-1000" }] });
-    expect(text).toContain("50 puts/s, 3 members with TLS, after a burst (p50)");
-    expect(text).toContain("leases, 3 members with TLS, first two minutes (p50)");
-  });
-
-  test.for([
-    [[1_000], [1_200], "(p99 of 1,000 writes) | 7 ms | 5 ms | 1.4 |", "7 ms"],
-    [[1_200, 999], [1_200], "(p99 of 999 writes) |  |  |  |  | left out: too few writes |", "– ms"],
-    [[1_200], [999], "(p99 of 999 writes) |  |  |  |  | left out: too few writes |", "– ms"],
-  ] as const)("a p99 needs 1,000 writes in each run: %j beside %j", ([ours, etcd, inManual, inReadme]) => {
-    const samples = {
-      ours: { cpu: [40], p50: [3], p99: [7], calls: [...ours] },
-      etcd: { p99: [5], calls: [...etcd] },
-    };
-    const result = { ...measured, rows: [{ ...commit, id: "kubernetes-500n-steady", samples }] };
-    expect(tableText(result)).toContain(inManual);
-    expect(readmeSections([result]).speed).toContain(`steady state | 40 %; 3 ms; ${inReadme} |`);
-  });
-
-  test("and the README have the figures of bench/results: npm run bench -- --write-docs", async () => {
-    for (const [path, text] of await currentDocs()) expect(readFileSync(path, "utf8")).toBe(text);
-  });
-
-  test("--published selects the rows of the document and no others", () => {
-    const { only } = parseOptions(["--published"], "/tmp");
-    const selected = rows.map(({ id }) => id).filter((id) => only.test(id));
-    expect(new Set(selected)).toEqual(new Set(published.map(({ id }) => id)));
-  });
-
-  test("--only selects among the published rows", () => {
-    const { only } = parseOptions(["--published", "--only", "^commit-2ms"], "/tmp");
-    expect(rows.map(({ id }) => id).filter((id) => only.test(id))).toEqual(["commit-2ms-follower"]);
-  });
-
+describe("targets", () => {
   test("a target for our own figure does not look at that of etcd", () => {
     const target: Target = { metric: "written", bound: 2.5, absolute: true };
     const row = (ours: number): RowResult => ({

@@ -1,7 +1,9 @@
 /** If these fail, the wide table can be tuned to fixed sizes, cannot be repeated, or has a mean that flatters. */
+import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { parseOptions } from "../../bench/options.js";
 import { causes } from "../../bench/report/causes.js";
+import { currentDocs, pageRows, replaceSection } from "../../bench/report/docs.js";
 import type { WideRow } from "../../bench/report/results.js";
 import { causeOf, figureCells, meanOf, worstFirst } from "../../bench/report/wide-table.js";
 import { sizeOf } from "../../bench/wide/job.js";
@@ -70,5 +72,29 @@ describe("the table", () => {
     const withFloor = (floor: number) => ({ ...slow, samples: { ...slow.samples, floor: [floor] } });
     expect(causeOf(withFloor(3))).toContain("bare Node.js");
     expect([withFloor(1), slow, fast].map(causeOf)).toEqual(["Not explained.", "Not explained.", ""]);
+  });
+});
+
+describe("the documents", () => {
+  test("show the mean of all jobs, and the mean and the worst rows of each interface", () => {
+    const rows = [1, 16, 2, 8, 4].map((ms) => row(`job ${ms}`, [ms], [1]));
+    const lines = pageRows([...rows, row("json", [1], [32], { through: "JSON API" })]);
+    expect(lines.map(([title, , , ratio]) => `${title} ${ratio}`)).toEqual([
+      "**All 6 jobs: geometric mean** **1.78**",
+      "**Go client: mean of 5 jobs, and the worst** **4**",
+      ...["job 16 16", "job 8 8", "job 4 4"],
+      "**JSON API: mean of 1 jobs, and the worst** **0.0313**",
+      "json 0.0313",
+    ]);
+  });
+
+  test("a section is replaced between its marks and nowhere else", () => {
+    const document = "a\n<!-- bench:x -->\nold\n<!-- /bench:x -->\nb\n";
+    expect(replaceSection(document, "x", "new")).toBe("a\n<!-- bench:x -->\n\nnew\n\n<!-- /bench:x -->\nb\n");
+    expect(() => replaceSection(document, "y", "new")).toThrow("no marks for y");
+  });
+
+  test("have the figures of bench/results: npm run bench -- --write-docs", async () => {
+    for (const [path, text] of await currentDocs()) expect(readFileSync(path, "utf8")).toBe(text);
   });
 });

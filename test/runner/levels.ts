@@ -14,6 +14,7 @@ const firstWithProcesses = [
   "bench/harness.test.ts",
   "bench/table.test.ts",
   "bench/timing.test.ts",
+  "bench/wide.test.ts",
   "client/unclosed.test.ts",
   "cluster-test/scenarios/crash.test.ts",
   "cluster-test/checkers/mix-checkers.test.ts",

@@ -1,7 +1,4 @@
-/**
- * What a standby costs and how fast it takes over, over a link of 80 ms (there and back). The figures of docs/reference/performance.md come from here, on a
- * quiet machine.
- */
+/** What a standby costs and how fast it takes over, over a link of 80 ms (there and back). Its figures need a quiet host. */
 import { setTimeout as delay } from "node:timers/promises";
 import { connect } from "../../../src/client/index.js";
 import { freePorts } from "../../../test/support/network/ports.js";
