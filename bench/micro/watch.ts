@@ -71,6 +71,7 @@ class Bench {
         history: log,
         readable: true,
         shares: testMemory.shares,
+        pool: testMemory.pool,
         eventBytesMax: Number.POSITIVE_INFINITY,
       }),
       wake: () => {
