@@ -155,6 +155,41 @@ test("a watch that catches up waits once for several slices, and writes fetch fo
   expect(waits).toBeLessThan(client.eventBytes.length / 2);
 });
 
+test("a long range caches only a part of its values, and another part each time it is repeated", async () => {
+  const { store, log } = await coldStore(() => changeLimits({ headPairBytesMin: 1, headsPartMax: 9 }));
+  changeLimits({ fetchBytesMax: 150 });
+  const cachedParts: number[] = [];
+  for (let round = 0; round < 3; round++) {
+    const values: string[] = [];
+    const cursor = store.openRange(range("key", "kez"));
+    while (!cursor.nextInto({ take: (pair) => void values.push(`${Buffer.from(storedValue(pair))}`) }))
+      if (cursor.waitsFor !== undefined) await waitOver(cursor.waitsFor);
+    expect(values).toEqual(keys.map((key) => key.repeat(20)));
+    cachedParts.push(keys.filter((_key, at) => log.isInMemory(2 + at, 0)).length / keys.length);
+  }
+  expect(cachedParts[0]).toBeLessThan(0.5);
+  expect(cachedParts[2]).toBe(1);
+});
+
+test.for([
+  { options: 0, isKept: false },
+  { options: WatchOption.PrevKv, isKept: true },
+])("a replay keeps the history that it has passed only if it wants previous pairs: $isKept", async (row) => {
+  const { store, log } = await coldStore();
+  changeLimits({ fetchBytesMax: 1_000 });
+  const hub = hubOn(store, log);
+  const client = new FakeClient({ hub, store } as WatchBench);
+  const id = client.create("key", { rangeEnd: "kez", startRevision: 2, options: row.options });
+  const started = vi.spyOn(ValueFetch.prototype, "whenOver");
+  for (let steps = 0; hub.laggingCount > 0 && steps < 2 * keys.length; steps++) {
+    hub.catchUp();
+    await Promise.all((started.mock.contexts.splice(0) as ValueFetch[]).map(waitOver));
+  }
+  started.mockRestore();
+  expect(client.eventsOf(id)).toHaveLength(keys.length);
+  expect([log.isInMemory(2, 0), log.isInMemory(store.revision, 0)]).toEqual([row.isKept, true]);
+});
+
 test("a watch that catches up fetches while it sends, so it waits only at its start", async () => {
   const { store, log } = await coldStore((filled) => {
     for (const key of keys) filled.put(put(key, key.repeat(20)));

@@ -4,6 +4,7 @@
  */
 import "../../support/vitest/own-modules.js";
 import { X509Certificate } from "node:crypto";
+import { once } from "node:events";
 import { rmSync, writeFileSync } from "node:fs";
 import type { Socket } from "node:net";
 import { join } from "node:path";
@@ -239,6 +240,19 @@ describe("a listener", () => {
       });
     });
   }
+
+  test("prefers AES-128 in TLS 1.3, as etcd does, and still accepts AES-256", async () => {
+    writePair(server);
+    await listen("client");
+    const suites = ["TLS_AES_256_GCM_SHA384", "TLS_AES_128_GCM_SHA256"];
+    for (const offered of [suites, suites.slice(0, 1)]) {
+      const address = { port: running!.port, host: "127.0.0.1", ca: authority.ca };
+      const socket = connectTls({ ...address, ...alice, ciphers: offered.join(":") });
+      await once(socket, "secureConnect");
+      expect(socket.getCipher().name).toBe(offered.at(-1));
+      socket.destroy();
+    }
+  });
 
   test("uses a renewed certificate from the next connection on, but only when the new key is there too", async () => {
     writePair(server);
