@@ -9,20 +9,21 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { deserialize, serialize } from "node:v8";
 import { fileErrorText } from "../../base/file-error.js";
-import type { Block, Spool } from "../../client/changes/spool.js";
+import { type Block, heldBytes, type Spool, type SpooledPair } from "../../client/changes/spool.js";
 import { writeParts } from "../../storage/write-parts.js";
 import { type CliFailure, cliError } from "../failure.js";
 import type { CliHost } from "../host.js";
 
 /** A usual import needs no file, and so works on a read-only file system. */
-const memoryBytesMax = 8 * 1024 * 1024;
+const memoryBytesMax = 32 * 1024 * 1024;
 
-type StoredBytes = Uint8Array | { readonly offsetBytes: number; readonly sizeBytes: number };
+type StoredBytes = { readonly offsetBytes: number; readonly sizeBytes: number };
 
 export class FileSpool implements Spool {
   private readonly key = randomBytes(32);
   private file: FileHandle | undefined;
   private memoryBytes = 0;
+  private readonly heldBuffers = new WeakSet<ArrayBufferLike>();
   private fileBytes = 0;
 
   private readonly directory: string;
@@ -32,16 +33,25 @@ export class FileSpool implements Spool {
   }
 
   /** Errors, also those of the block: CliFailure. */
-  async keep<Item>(items: readonly Item[]): Promise<Block<Item>> {
+  async keep<Item extends SpooledPair>(items: readonly Item[]): Promise<Block<Item>> {
+    if (this.mayHold(items)) return async () => items;
     const stored = await this.add(serialize(items));
     return async () => deserialize(await this.read(stored));
   }
 
-  private async add(bytes: Uint8Array): Promise<StoredBytes> {
-    if (this.memoryBytes + bytes.length <= memoryBytesMax) {
-      this.memoryBytes += bytes.length;
-      return bytes;
+  /** A value keeps its whole buffer in memory, which may be that of a large answer. */
+  private mayHold(items: readonly SpooledPair[]): boolean {
+    for (const { key, value } of items) {
+      if (this.memoryBytes > memoryBytesMax) break;
+      this.memoryBytes += heldBytes({ key });
+      if (value === undefined || this.heldBuffers.has(value.buffer)) continue;
+      this.heldBuffers.add(value.buffer);
+      this.memoryBytes += value.buffer.byteLength;
     }
+    return this.memoryBytes <= memoryBytesMax;
+  }
+
+  private async add(bytes: Uint8Array): Promise<StoredBytes> {
     const offsetBytes = this.fileBytes;
     this.fileBytes += bytes.length;
     try {
@@ -57,9 +67,7 @@ export class FileSpool implements Spool {
     return { offsetBytes, sizeBytes: bytes.length };
   }
 
-  private async read(block: StoredBytes): Promise<Uint8Array> {
-    if (block instanceof Uint8Array) return block;
-    const { offsetBytes, sizeBytes } = block;
+  private async read({ offsetBytes, sizeBytes }: StoredBytes): Promise<Uint8Array> {
     const bytes = Buffer.allocUnsafe(sizeBytes);
     const { bytesRead } = await this.file!.read(bytes, 0, sizeBytes, offsetBytes).catch((error: unknown) => {
       throw this.failure(fileErrorText(error));

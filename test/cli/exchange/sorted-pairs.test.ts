@@ -9,7 +9,7 @@ import { tempPathForSuite } from "../../support/vitest/fixtures.js";
 
 const directory = tempPathForSuite("spool");
 
-const secretOf = (key: string): Buffer => Buffer.alloc(8_000, `secret of ${key}`);
+const secretOf = (key: string): Buffer => Buffer.alloc(32_000, `secret of ${key}`);
 
 async function sorted(keys: readonly string[], spool: FileSpool): Promise<SortedPairs> {
   const pairs = new SortedPairs(spool, 1_000_000);
@@ -45,6 +45,15 @@ test("two values for a key are found in different runs, and both lines are named
   for (const [at, key] of ["b", "c", "a", "b"].entries())
     await pairs.add({ key, value: Buffer.of(at), lease: 0n, line: at + 1 });
   await expect(pairs.finder()("z")).rejects.toThrow("Line 4: line 1 has the same key");
+});
+
+test("small values count with the buffers that they keep in memory", async () => {
+  const spool = new FileSpool({ TMPDIR: join(directory, "missing") });
+  const partOf = (buffer: Uint8Array) => ({ key: "k", value: buffer.subarray(0, 1) });
+  const shared = new Uint8Array(1e6);
+  await spool.keep(Array.from({ length: 40 }, () => partOf(shared)));
+  const separate = Array.from({ length: 40 }, () => partOf(new Uint8Array(1e6)));
+  await expect(spool.keep(separate)).rejects.toThrow("Set TMPDIR");
 });
 
 test("only a large input needs a temporary directory", async () => {
