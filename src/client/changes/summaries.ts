@@ -50,9 +50,9 @@ export class Tally {
     const kinds = (["create", "change", "delete"] as const).filter((kind) => this.counts[kind] > 0);
     const name = nameOf(this.prefix);
     if (this.size === 1) return `${verbs[kinds[0]!]} ${name}`;
-    const parts = new Intl.ListFormat("en-GB").format(
-      kinds.map((kind) => `${verbs[kind]} ${this.counts[kind]}`),
-    );
+    // Intl.ListFormat would take longer to load than a small undo takes.
+    const counted = kinds.map((kind) => `${verbs[kind]} ${this.counts[kind]}`);
+    const parts = [counted.slice(0, -1).join(", "), counted.at(-1)].filter(Boolean).join(" and ");
     const noun = this.counts[kinds.at(-1)!] === 1 ? "key" : "keys";
     return `${parts} ${noun}${name === "" ? "" : ` under ${name}`}`;
   }
