@@ -54,6 +54,14 @@ test("keys and later changes arrive under the other prefix, more than one page o
   await command.kill();
 });
 
+test("the first copy also reaches a destination that accepts fewer operations", async () => {
+  const names = Array.from({ length: 400 }, (_, at) => `many/${String(at).padStart(3, "0")}`);
+  await Promise.all(names.map((name) => source.kv.put(name, name)));
+  const command = mirror("--prefix=many/", "--max-txn-ops=1000");
+  expect(Object.values(await arrived("many/399", "many/"))).toEqual(names);
+  await command.kill();
+});
+
 test("with a revision, only changes from there on arrive", async () => {
   await source.kv.put("late/1", "1");
   const { header } = await source.kv.put("late/2", "2");

@@ -49,7 +49,6 @@ changes every 30 seconds. Leases are not copied.`,
     secretFlag("dest-password", "password of --dest-user"),
   ],
   hasNoDeadline: true,
-  drawsScreen: true,
   messageBytes,
   async run({ flags, host, positional, session }) {
     const destination = onlyArgument(positional, "make-mirror takes one destination argument");
