@@ -60,7 +60,7 @@ export class Plan {
     const { pairs, target } = this.parts;
     const { deletesBelow, onBatch, onProgress } = this.options;
     let done = 0;
-    for await (const { items, states } of target.statesAtStart(pairs)) {
+    for await (const { items, states } of target.statesAtStart(pairs, pairs)) {
       for (const [at, pair] of items.entries()) await this.decide(pair.key, pair, states[at]!);
       await onBatch?.();
       done += items.length;

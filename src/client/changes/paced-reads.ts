@@ -8,8 +8,8 @@ import { stepFactor, type TransferOptions, TransferTimeout, TransferWindow } fro
 
 /** etcd counts all remaining keys for each page, so smaller pages cost it more. It also loads a whole page that the client then refuses. */
 const pageKeysMax = 5_000;
-/** The values may be large. */
-const firstKeys = 16;
+/** The keys of the first read. Their values may be large. */
+export const firstKeys = 16;
 /** The revisions of a pair, and its framing. */
 const pairOverheadBytes = 24;
 

@@ -10,6 +10,8 @@ const runBytesUsual = 16 * 1024 * 1024;
 
 export class SortedList<Pair extends SpooledPair> {
   count = 0;
+  /** The smallest and the largest key. */
+  span: { readonly first: string; readonly last: string } | undefined;
   private readonly runs: SpooledList<Pair>[] = [];
   private lastKey = "";
   private unsorted: Pair[] = [];
@@ -37,9 +39,12 @@ export class SortedList<Pair extends SpooledPair> {
     const run = this.runs.at(-1)!;
     for (const pair of pairs) await run.add(pair);
     this.lastKey = pairs.at(-1)!.key;
+    const ends = [pairs[0]!.key, this.lastKey, ...Object.values(this.span ?? {})].sort();
+    this.span = { first: ends[0]!, last: ends.at(-1)! };
   }
 
-  async *[Symbol.asyncIterator](): AsyncGenerator<Pair, void, undefined> {
-    if (this.runs.length > 0) yield* merged(this.runs, (a, b) => a.key < b.key);
+  [Symbol.asyncIterator](): AsyncIterator<Pair> {
+    const runs = this.runs.length > 0 ? this.runs : [new SpooledList<Pair>(this.spool)];
+    return merged(runs, (a, b) => a.key < b.key)[Symbol.asyncIterator]();
   }
 }

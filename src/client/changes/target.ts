@@ -1,12 +1,12 @@
 /** The cluster of an import or an undo: reads its keys as they were when the command started, and learns how much fits into a request. */
 import { bytesToLatin1, equalBytes, latin1ToBytes } from "../../base/bytes.js";
-import { prefixSpan } from "../../base/collections/key-interval.js";
+import { keyAfter, prefixSpan } from "../../base/collections/key-interval.js";
 import type { KeyState } from "../../base/exchange/verdict.js";
 import type { KeyValue } from "../../gen/kv.js";
-import { GrpcCode, isClientError, isTooManyOperations } from "../errors.js";
+import { GrpcCode, isClientError, isDenied, isTooManyOperations } from "../errors.js";
 import { get } from "../services/operation.js";
 import { callWithRetries, isCompacted } from "./calls.js";
-import { PacedReads } from "./paced-reads.js";
+import { firstKeys, PacedReads } from "./paced-reads.js";
 import { RequestLimits } from "./request-limits.js";
 import type { StoreClient } from "./store-client.js";
 import type { TransferOptions } from "./transfer-window.js";
@@ -23,6 +23,14 @@ export interface WantedPair {
 export function requestBytes({ key, value }: WantedPair): number {
   return 2 * key.length + (value?.length ?? 0) + 32;
 }
+
+interface Compared<Item> {
+  readonly items: readonly Item[];
+  /** The state of each item's key in the cluster. */
+  readonly states: readonly KeyState[];
+}
+
+type Span = { readonly first: string; readonly last: string };
 
 export class Target {
   readonly limits = new RequestLimits(requestBytes);
@@ -51,25 +59,40 @@ export class Target {
     return new Target(client, header!.revision);
   }
 
-  /** Yields the items in batches, with their states at the start revision, or their current states if that was compacted. Errors: QuorateClientError. */
-  statesAtStart<Item extends WantedPair>(
+  /**
+   * Yields the items in batches, with their states at the start revision, or their current states if that was compacted. `keys` may say
+   * where they all are, which saves the read of each if none exists. Errors: QuorateClientError.
+   */
+  async *statesAtStart<Item extends WantedPair>(
     all: AsyncIterable<Item>,
-  ): AsyncIterable<{ readonly items: readonly Item[]; readonly states: readonly KeyState[] }> {
-    return this.reads.window.map(this.limits.batches(all), async (items) => ({
+    keys?: { readonly count: number; readonly span: Span | undefined },
+  ): AsyncGenerator<Compared<Item>, void, undefined> {
+    const isEmpty = keys !== undefined && keys.count > firstKeys && (await this.isEmptyAtStart(keys.span!));
+    yield* this.reads.window.map(this.limits.batches(all), async (items) => ({
       items,
-      states: await this.atStart((revision) => this.states(items, revision)),
+      states: isEmpty
+        ? items.map((item) => stateOf(item, undefined))
+        : await this.atStart((revision) => this.states(items, revision)),
     }));
+  }
+
+  /** True if no key from `first` to `last` existed at the start. False also if the user may not read all of them. Errors: QuorateClientError. */
+  private async isEmptyAtStart({ first, last }: Span): Promise<boolean> {
+    const range = { rangeEnd: latin1ToBytes(keyAfter(last)), countOnly: true };
+    const count = (revision: bigint) => this.client.kv.get(latin1ToBytes(first), { ...range, revision });
+    try {
+      return (await this.atStart((revision) => callWithRetries(() => count(revision)))).count === 0n;
+    } catch (error) {
+      if (isDenied(error)) return false;
+      throw error;
+    }
   }
 
   /** `revision`: 0 for the newest. Errors: QuorateClientError. */
   async states(items: readonly WantedPair[], revision: bigint): Promise<readonly KeyState[]> {
     const states: KeyState[] = [];
     for await (const found of this.pairs(items, revision))
-      for (const kv of found) {
-        const { value } = items[states.length]!;
-        const isAsWanted = kv && value ? equalBytes(kv.value, value) : kv === value;
-        states.push({ revision: kv?.modRevision ?? 0n, lease: kv?.lease ?? 0n, isAsWanted });
-      }
+      for (const kv of found) states.push(stateOf(items[states.length]!, kv));
     return states;
   }
 
@@ -131,4 +154,9 @@ export class Target {
     }
     return read(0n);
   }
+}
+
+function stateOf({ value }: WantedPair, kv: KeyValue | undefined): KeyState {
+  const isAsWanted = kv && value ? equalBytes(kv.value, value) : kv === value;
+  return { revision: kv?.modRevision ?? 0n, lease: kv?.lease ?? 0n, isAsWanted };
 }

@@ -76,7 +76,7 @@ export class UndoPlan extends Tally implements WritePlan {
     if (this.deleted.size > 0) await this.readLaterDeletions();
     await this.steps.flush();
     let done = 0;
-    for await (const { items, states } of target.statesAtStart(this.reversals())) {
+    for await (const { items, states } of target.statesAtStart(this.reversals(), this.steps)) {
       for (const [at, reversal] of items.entries()) await this.decide(reversal, states[at]!);
       await onBatch?.();
       done += items.length;

@@ -41,6 +41,15 @@ describe.each(servers)("at a member of %s", (_name, start) => {
     expect(await site.revision()).toBe(before + 1n);
   });
 
+  test.each(["app/0000", "app/0029"])(
+    "an import into a range that has only %s changes that key",
+    async (key) => {
+      await site.fill({ [key]: "old" });
+      const pairs = Object.fromEntries(Object.entries(numbered(30)).reverse());
+      expect((await site.import(linesOf(pairs))).out).toBe("29 created, 1 changed, 0 deleted, 0 equal\n");
+    },
+  );
+
   const whole = exportOf("app/", { "app/a": "1" });
   test.each([
     ["an empty pipe", "", ["--assume-complete"], "The input is empty"],
