@@ -21,6 +21,8 @@ export interface CliHost {
    */
   outAndWait(text: string | Uint8Array): Promise<void>;
   error(text: string): void;
+  /** Replaces the last line of standard error, which must be a terminal. The text is never escaped. */
+  showStatus(text: string): void;
   /** True if a person reads standard error as it is written. */
   readonly errorIsTerminal: boolean;
   /** Standard input. It is only read when a command needs it. */

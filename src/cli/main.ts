@@ -39,6 +39,7 @@ const host: CliHost = {
     return output.drained();
   },
   error: (text) => void process.stderr.write(text),
+  showStatus: (text) => void process.stderr.write(`\r\x1b[K${text}`),
   errorIsTerminal: isatty(2),
   execute: (command, environment, stop) => execute(command, environment, "inherit", stop),
   untilInterrupted() {

@@ -26,7 +26,7 @@ export class Progress {
     const perSecond = (done * 1_000) / Math.max(nowMs - this.startedMs, 1);
     const speed = `${this.textOf(Math.round(perSecond))}/s`;
     const state = total === undefined ? this.textOf(done) : this.barOf(done, total);
-    this.host.error(`${eraseLine}${this.step === "" ? "" : `${this.step} `}${state}  ${speed}`);
+    this.host.showStatus(`${this.step === "" ? "" : `${this.step} `}${state}  ${speed}`);
   }
 
   private barOf(done: number, total: number): string {
@@ -37,8 +37,10 @@ export class Progress {
 
   /** Removes the bar. */
   end(): void {
-    if (this.shownMs > 0) this.host.error(eraseLine);
+    if (this.shownMs > 0) this.host.showStatus("");
+  }
+
+  [Symbol.dispose](): void {
+    this.end();
   }
 }
-
-const eraseLine = "\r\x1b[K";

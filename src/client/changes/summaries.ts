@@ -90,6 +90,8 @@ export interface SummaryQuery {
   readonly limit: number;
   /** Only revisions that deleted a key without a lease. */
   readonly onlyDeletions: boolean;
+  /** Called for each revision that was read. */
+  readonly onRead?: () => void;
 }
 
 /** Yields the summaries of each window that has some. Errors: those of the source. */
@@ -120,6 +122,7 @@ async function newestInWindow(
 ): Promise<readonly Summary[]> {
   const found: Summary[] = [];
   for await (const summary of summariesOf(history, query.from, to)) {
+    query.onRead?.();
     if (query.onlyDeletions && summary.counts.delete === summary.deletedLeased) continue;
     if (found.push(summary) === 2 * query.limit) found.splice(0, query.limit);
   }

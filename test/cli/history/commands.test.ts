@@ -57,6 +57,13 @@ describe.each(servers)("at a member of %s", (_name, start) => {
     expect(await site.stored()).toEqual(before);
   });
 
+  test("on a terminal, history shows its progress, and removes it", async () => {
+    await site.fill({ "app/a": "1" });
+    const { error } = await site.quorate(["history", "app/a", "--limit=0"], { errorIsTerminal: true });
+    expect(error).toContain("\r\x1b[KSearching 1  ");
+    expect(error.endsWith("\r\x1b[K")).toBe(true);
+  });
+
   test("history finds old changes of an idle prefix, in order and each once, and ends", async () => {
     const revisions: number[] = [];
     for (let at = 0; at < 350; at++) {

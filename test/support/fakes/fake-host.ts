@@ -63,6 +63,7 @@ export async function run(argv: readonly string[], options: RunOptions = {}): Pr
       error += text;
       options.onError?.(text);
     },
+    showStatus: (text) => host.error(`\r\x1b[K${text}`),
     errorIsTerminal: options.errorIsTerminal === true,
     stdin: new StandardInput(inputOf(options.stdin)),
     inputIsTerminal: options.inputIsTerminal === true,

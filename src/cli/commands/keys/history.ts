@@ -22,6 +22,7 @@ import {
 } from "../../history/history-text.js";
 import { type HistoryWithBackups, namedKeys, openHistory, prefixFlag } from "../../history/open-history.js";
 import { readRevisionTimes } from "../../history/revision-times.js";
+import { Progress } from "../../progress.js";
 
 export const historyCommand: CommandSpec = {
   use: "history [options] [revision] [key]",
@@ -104,9 +105,13 @@ async function list(
   const limit = flags.number("limit") || Infinity;
   const times = await readRevisionTimes(session);
   const from = sinceMs === undefined ? 0n : firstSince(context, times, sinceMs);
-  const query = { from, limit, onlyDeletions: flags.bool("deleted") };
+  using progress = new Progress(host, String, "Searching");
+  let read = 0;
+  const onRead = (): void => progress.show(++read, undefined);
+  const query = { from, limit, onlyDeletions: flags.bool("deleted"), onRead };
   let count = 0;
   for await (const summaries of newestSummaries(history, query)) {
+    progress.end();
     const calls = await authors.of(summaries.map(({ revision }) => revision));
     const rows = summaries.map((summary) => {
       const { revision, timeMs } = summary;
@@ -127,6 +132,7 @@ async function list(
         });
     await host.drained();
   }
+  progress.end();
   noteUnread(context, authors);
   if (count === limit)
     host.error(`These are the newest ${limit}. --limit lists more, and --deleted only deletions.\n`);
