@@ -1,6 +1,6 @@
 /**
- * Prints what three members run for one put, and for one idle tick: their different functions, those of the standby among them, the calls of those, and the entries
- * into JavaScript. All but the last are V8's precise coverage of the server's bundle. The entries include those of the client.
+ * Prints what three members run for one put, and for one idle tick: their different functions, those of the standby among them, the calls of those, the entries
+ * into JavaScript, and the handovers to the thread pool. The first three are V8's precise coverage of the server's bundle. The entries include those of the client.
  */
 import { createHook } from "node:async_hooks";
 import { readFileSync } from "node:fs";
@@ -31,11 +31,13 @@ const { startCluster } = await import("quorate/testing");
 const continuations = new Set(["PROMISE", "TickObject", "Microtask"]);
 const inner = new Set();
 let entries = 0;
+let handovers = 0;
 createHook({
   init: (id, type) => {
     // The waits of this program and of the virtual clock are no work of a member.
     const isWait = type === "Immediate" && !new Error().stack.includes("program.js");
     if (continuations.has(type) || isWait) inner.add(id);
+    if (type.startsWith("FSREQ")) handovers++;
   },
   before: (id) => {
     if (!inner.delete(id)) entries++;
@@ -45,9 +47,10 @@ createHook({
 async function counted(work) {
   await session.post("Profiler.takePreciseCoverage");
   entries = 0;
+  handovers = 0;
   await work();
   await nextTurn();
-  const made = entries;
+  const made = { entries, handovers };
   const { result } = await session.post("Profiler.takePreciseCoverage");
   const ranges = result
     .filter(({ url }) => url.endsWith("program.js"))
@@ -57,7 +60,7 @@ async function counted(work) {
     functions: ranges.length,
     ofStandby: ranges.filter(({ startOffset }) => extensionAt(startOffset) === "standby").length,
     calls: ranges.reduce((sum, { count }) => sum + count, 0),
-    entries: made,
+    ...made,
   };
 }
 

@@ -7,8 +7,8 @@ import { expect, test } from "vitest";
 import { runToEnd } from "../support/processes/child-process.js";
 
 const counts = {
-  put: { functions: 809, calls: 5_659, entries: 16 },
-  tick: { functions: 413, calls: 2_186, entries: 7 },
+  put: { functions: 809, calls: 5_659, entries: 16, handovers: 3 },
+  tick: { functions: 413, calls: 2_186, entries: 7, handovers: 0 },
 } as const;
 
 test("a put and an idle tick run no more code than before", async () => {
@@ -18,8 +18,10 @@ test("a put and an idle tick run no more code than before", async () => {
   expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
   const found = JSON.parse(stdout) as Record<keyof typeof counts, Record<string, number>>;
   for (const work of ["put", "tick"] as const) {
-    const { functions, calls, entries } = counts[work];
+    const { functions, calls, entries, handovers } = counts[work];
     expect.soft(found[work].ofStandby, work).toBe(0);
+    // Each member writes and syncs its entry in one call.
+    expect.soft(found[work].handovers, work).toBe(handovers);
     // The order in which messages and syncs end decides which of them share a turn.
     expect.soft(found[work].functions, work).toBeLessThan(1.03 * functions);
     expect.soft(found[work].functions, work).toBeGreaterThan(0.9 * functions);
