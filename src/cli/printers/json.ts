@@ -8,14 +8,22 @@ import type { Member, ResponseHeader, WatchEvent } from "../../client/index.js";
 import type { ResponseOp, TxnResponse } from "../../gen/etcdserver.js";
 import type { Printable, Render, WatchAnswer } from "./printable.js";
 
-/** The JSON name, the property of our message and, for a nested message, its shape. */
-type Shape = readonly (readonly [name: string, property: string, shape: Shape | undefined])[];
+/** `"name":` in JSON, the property of our message and, for a nested message, its shape. */
+type Shape = readonly {
+  readonly label: string;
+  readonly property: string;
+  readonly inner: Shape | undefined;
+}[];
 
 /** Makes a shape from the JSON names of the fields, in their order. */
 function shape(...fields: readonly (string | readonly [name: string, shape: Shape])[]): Shape {
   return fields.map((field) => {
     const [name, inner] = typeof field === "string" ? [field] : field;
-    return [name, name.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase()), inner];
+    return {
+      label: `"${name}":`,
+      property: name.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase()),
+      inner,
+    };
   });
 }
 
@@ -80,13 +88,13 @@ function partsOf(item: Printable, hex: boolean): JsonParts {
       return objectParts([
         ...fieldsOf(header ?? {}, headerShape),
         ...own,
-        listField("keys", keys, base64Text),
+        listField('"keys":', keys, base64Text),
       ]);
     }
     case "leaseList": {
       const { header, leases } = item.response;
       const own =
-        leases.length === 0 ? '"leases":[]' : listField("leases", leases, ({ ID }) => `{"id":${ID}}`);
+        leases.length === 0 ? '"leases":[]' : listField('"leases":', leases, ({ ID }) => `{"id":${ID}}`);
       return objectParts([...fieldsOf(header ?? {}, headerShape), own]);
     }
     default:
@@ -187,21 +195,23 @@ function withHeaderFields(header: ResponseHeader | undefined, own: readonly stri
 }
 
 function base64Text(bytes: Uint8Array): string {
-  return `"${bytes.toBase64()}"`;
+  return `"${(bytes instanceof Buffer ? bytes : Buffer.from(bytes)).toString("base64")}"`;
 }
 
 /** Formats a field with a list that may be long. An empty list is null, as in `list`. */
 function* listField<Item>(
-  name: string,
+  label: string,
   items: readonly Item[],
   render: (item: Item) => string | JsonParts,
 ): Generator<string> {
-  let before = `"${name}":[`;
+  let before = `${label}[`;
   for (const item of items) {
-    yield* withPrefix(before, render(item));
+    const json = render(item);
+    if (typeof json === "string") yield before + json;
+    else yield* withPrefix(before, json);
     before = ",";
   }
-  yield items.length === 0 ? `"${name}":null` : "]";
+  yield items.length === 0 ? `${label}null` : "]";
 }
 
 function withPrefix(prefix: string, json: string | JsonParts): JsonParts {
@@ -217,10 +227,10 @@ function* objectParts(fields: readonly (string | JsonParts)[]): Generator<string
 /** Formats like `message`, with a part for each message of a list. */
 function messageParts(source: object, shape: Shape): JsonParts {
   const fields = shape.flatMap<string | JsonParts>((field) => {
-    const [name, property, inner] = field;
+    const { label, property, inner } = field;
     const value = (source as Readonly<Record<string, unknown>>)[property];
     if (inner === undefined || !Array.isArray(value) || value.length === 0) return fieldsOf(source, [field]);
-    return [listField(name, value, (item) => message(item, inner))];
+    return [listField(label, value, (item) => message(item, inner))];
   });
   return objectParts(fields);
 }
@@ -228,7 +238,7 @@ function messageParts(source: object, shape: Shape): JsonParts {
 function watchParts({ header, events, compactRevision, canceled, cancelReason }: WatchAnswer): JsonParts {
   return objectParts([
     `"Header":${header === undefined ? "null" : message(header, headerShape)}`,
-    listField("Events", events, eventJson),
+    listField('"Events":', events, eventJson),
     `"CompactRevision":${compactRevision}`,
     `"Canceled":${canceled}`,
     '"Created":false',
@@ -245,14 +255,20 @@ function object(fields: readonly string[]): string {
 }
 
 function message(source: object, shape: Shape): string {
-  return object(fieldsOf(source, shape));
+  return `{${fieldsText(source, shape)}}`;
 }
 
+/** The fields as one text for `object`, or none. */
 function fieldsOf(source: object, shape: Shape): string[] {
-  const fields: string[] = [];
-  for (const [name, property, inner] of shape) {
+  const text = fieldsText(source, shape);
+  return text === "" ? [] : [text];
+}
+
+function fieldsText(source: object, shape: Shape): string {
+  let fields = "";
+  for (const { label, property, inner } of shape) {
     const text = valueText((source as Readonly<Record<string, unknown>>)[property], inner);
-    if (text !== undefined) fields.push(`"${name}":${text}`);
+    if (text !== undefined) fields += (fields === "" ? label : `,${label}`) + text;
   }
   return fields;
 }
@@ -275,7 +291,7 @@ function txnParts(response: TxnResponse): JsonParts {
   const { responses } = response;
   const answerOf = (operation: ResponseOp) =>
     Iterator.concat(['{"Response":{'], answerParts(operation), ["}}"]);
-  const answers = responses.length === 0 ? [] : [listField("responses", responses, answerOf)];
+  const answers = responses.length === 0 ? [] : [listField('"responses":', responses, answerOf)];
   return objectParts([...fieldsOf(response, shape(header, "succeeded")), ...answers]);
 }
 
