@@ -44,9 +44,11 @@ function withBuffers(part: unknown): unknown {
   return part;
 }
 
-const noBytes = Buffer.alloc(0);
+/** @internal */
+export const noBytes: Buffer = Buffer.alloc(0);
 
-function asBuffer(bytes: Uint8Array): Buffer {
+/** @internal */
+export function asBuffer(bytes: Uint8Array): Buffer {
   if (bytes.length === 0) return noBytes;
   return bytes instanceof Buffer ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }

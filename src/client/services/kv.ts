@@ -20,10 +20,11 @@ import {
 } from "./operation.js";
 import { type Paging, pagesOf } from "./pages.js";
 import { type PutResult, putWithTtl } from "./put-ttl.js";
+import { decodeRangeResponse } from "./range-decoder.js";
 import { serviceMethod } from "./service-method.js";
 import { TxnBuilder, withResults } from "./txn.js";
 
-const rangeMethod = serviceMethod(KVDefinition, "range", "read");
+const rangeMethod = { ...serviceMethod(KVDefinition, "range", "read"), decode: decodeRangeResponse };
 const streamMethod = serviceMethod(KVDefinition, "rangeStream", "read");
 const putMethod = serviceMethod(KVDefinition, "put", "write");
 const deleteMethod = serviceMethod(KVDefinition, "deleteRange", "write");
