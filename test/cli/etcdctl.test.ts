@@ -333,6 +333,17 @@ describe.skipIf(etcdVersion === undefined)(`against any real etcd${anyReason}`, 
     expect(noKey.error).toBe('Error: ETCDCTL_WATCH_KEY is empty but got ETCDCTL_WATCH_RANGE_END="z"\n');
   });
 
+  test("watch continues only when its reader has taken the events, so they do not pile up in memory", async () => {
+    const at = `--endpoints=${etcd.endpoint}`;
+    await run(["put", "slow", "v", at]);
+    const steps: string[] = [];
+    await run(["watch", "slow", "--rev", "1", at, "--", "false"], {
+      slowReader: async () => steps.push("waited"),
+      onError: () => steps.push("ran the program"),
+    });
+    expect(steps).toEqual(["waited", "ran the program"]);
+  });
+
   test("watch -i: watches and progress requests from input lines", async () => {
     const at = `--endpoints=${etcd.endpoint}`;
     await run(["put", "i/a", "1", at]);
