@@ -16,8 +16,8 @@ const pair = fc.record({
 const header = fc.constantFrom(undefined, { clusterId: 1n, memberId: 2n, revision: 3n, raftTerm: 4n });
 const response = fc.record({ header, kvs: fc.array(pair), more: fc.boolean(), count: int64 });
 
-test("a range is decoded as by the generated code, also with a field of a later release", () => {
-  fc.assert(
+test("a range is decoded as by the generated code, also with a field of a later release", async () => {
+  await fc.assert(
     fc.property(response, (message) => {
       const bytes = RangeResponse.encode(message).uint32(802).string("later").finish();
       expect(decodeRangeResponse(bytes)).toStrictEqual(received(RangeResponse.decode(bytes)));
