@@ -211,7 +211,7 @@ export interface ServerFlags {
   readonly downgradeCheckTime?: string | undefined;
   /** Number of entries kept in memory for slow followers when the log is truncated. Default: 5000 */
   readonly snapshotCatchupEntries?: number | undefined;
-  /** Start a new one-member cluster from this member's data, to recover from a lost quorum. A member at its stored peer URL exits instead if the others answer as a quorum, or with newer data. With the state auto, it ignores the flag if another one answers with intact data. Default: false */
+  /** Start a new one-member cluster from this member's data, to recover from a lost quorum. It acts once: a flag that stays does not remove the members that have joined since. A member at its stored peer URL exits instead if the others answer as a quorum, or with newer data. With the state auto, it ignores the flag if another one answers with intact data. Default: false */
   readonly forceNewCluster?: boolean | undefined;
   /** Delete this member's data at start if they have one of these IDs, from `quorate why` or the log. Not in etcd. */
   readonly discardData?: string | readonly string[] | undefined;
@@ -227,7 +227,7 @@ export interface ServerFlags {
   readonly auditLogFileBytes?: number | undefined;
   /** Number of rotated files to keep. Default: 10 */
   readonly auditLogKeep?: number | undefined;
-  /** Put the address, user and keys of stuck watchers into /metrics, which needs no login. Not in etcd. Default: false */
+  /** Name stuck watchers, and the users and prefixes that have a limit, in /metrics, which needs no login. Not in etcd. Default: false */
   readonly metricsNameClients?: boolean | undefined;
   /** Directory or s3://bucket/prefix for snapshots and the log archive (point-in-time recovery). Empty: no backups. */
   readonly backupDir?: string | undefined;
