@@ -143,7 +143,7 @@ export class UndoPlan extends Tally implements WritePlan {
   private async deletedSincePlan(): Promise<ReadonlyMap<string, bigint>> {
     const found = new Map<string, bigint>();
     if (this.counts.create === 0) return found;
-    const { last, changes: later } = await this.changesAfter(this.checkedRevision);
+    const { last, changes: later } = await this.changesAfter(this.parts.history.source.last);
     for await (const { revision, changes } of later)
       for (const { key, after } of changes) if (after === undefined) found.set(bytesToLatin1(key), revision);
     this.checkedRevision = last;
