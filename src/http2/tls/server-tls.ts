@@ -2,7 +2,7 @@
 
 import { constants, X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
-import { DEFAULT_CIPHERS, type SecureContext, type SecureContextOptions, TLSSocket } from "node:tls";
+import tls, { type SecureContext, type SecureContextOptions, TLSSocket } from "node:tls";
 import type { LogFields } from "../../base/logger.js";
 import {
   emitTlsErrors,
@@ -105,19 +105,31 @@ export class ServerTls {
   }
 }
 
+/**
+ * As in Go, TLS 1.3 prefers AES-128. The suite with AES-256 hashes the handshake with SHA-384, for which few processors have instructions.
+ * Only the order changes, because `--tls-cipher-list` of Node.js may have left a suite out.
+ */
+function defaultCiphers(): string {
+  const rank = (suite: string): number => (suite === "TLS_AES_128_GCM_SHA256" ? 0 : 1);
+  return tls.DEFAULT_CIPHERS.split(":")
+    .sort((a, b) => rank(a) - rank(b))
+    .join(":");
+}
+
 function credentialsOf(options: SecureContextOptions): Credentials {
   const cas = [options.ca ?? []].flat();
   const trusted = cas.flatMap((pem) => readCertificates({ name: "ca", bytes: Buffer.from(pem) }));
   // Both as in `tls.Server`. Without an id, OpenSSL fails the handshake of a client that offers a session.
   const ofServer = { honorCipherOrder: true, sessionIdContext: "quorate" };
-  // As in Go, TLS 1.3 prefers AES-128. The suite with AES-256 hashes the handshake with SHA-384, for which few processors have instructions.
-  const ciphers = `TLS_AES_128_GCM_SHA256:${DEFAULT_CIPHERS}`;
   // Without tickets Node.js resumes no session, so each connection proves its identity in a full handshake. A resumed session would lack
   // the certificates of the client's issuers, which a check for revocation needs. OpenSSL 3.0 would also decode the client's
   // certificate again for each of its two tickets, which most clients never use.
   const secureOptions = constants.SSL_OP_NO_TICKET;
   return {
-    secureContext: trustingContext({ ...ofServer, ciphers, ...options, secureOptions }, trusted),
+    secureContext: trustingContext(
+      { ...ofServer, ciphers: defaultCiphers(), ...options, secureOptions },
+      trusted,
+    ),
     trusted,
   };
 }

@@ -8,7 +8,7 @@ import { once } from "node:events";
 import { rmSync, writeFileSync } from "node:fs";
 import type { Socket } from "node:net";
 import { join } from "node:path";
-import { connect as connectTls, type SecureVersion } from "node:tls";
+import nodeTls, { connect as connectTls, type SecureVersion } from "node:tls";
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
 import { type Logger, silentLogger } from "../../../src/base/logger.js";
 import type { GrpcChannel } from "../../../src/http2/client/client.js";
@@ -21,6 +21,7 @@ import { parseRevocationLists } from "../../../src/server/tls/revocation-list.js
 import { dialTls, listenTls } from "../../../src/server/tls/tls.js";
 import { type Authority, type KeyPair, makeAuthority } from "../../support/certificates/certificates.js";
 import { policy } from "../../support/certificates/tls-policy.js";
+import { deferred } from "../../support/cleanup.js";
 import { noDeadline, openChannel } from "../../support/clients/open-channel.js";
 import { startServer, type TestServer } from "../../support/network/grpc-server.js";
 import { tempPathForSuite } from "../../support/vitest/fixtures.js";
@@ -253,6 +254,24 @@ describe("a listener", () => {
       socket.destroy();
     }
   });
+
+  test.for(["TLS_AES_256_GCM_SHA384:HIGH", "HIGH"])(
+    "adds no suite to the list %s of Node.js",
+    async (list) => {
+      const usual = nodeTls.DEFAULT_CIPHERS;
+      await using _list = deferred(() => {
+        nodeTls.DEFAULT_CIPHERS = usual;
+      });
+      nodeTls.DEFAULT_CIPHERS = list;
+      writePair(server);
+      await listen("client");
+      const address = { port: running!.port, host: "127.0.0.1", ca: authority.ca };
+      const socket = connectTls({ ...address, ...alice, ciphers: usual });
+      await once(socket, "secureConnect");
+      expect(socket.getCipher().name).toBe("TLS_AES_256_GCM_SHA384");
+      socket.destroy();
+    },
+  );
 
   test("uses a renewed certificate from the next connection on, but only when the new key is there too", async () => {
     writePair(server);
