@@ -43,6 +43,14 @@ test("a command that prints without the printer is escaped too", async () => {
   expect(String((await quorate("reboot", "unlock", "\x1b[2J")).out)).toBe("\\x1b[2J holds no slot\n");
 });
 
+test.each([[["import"]], [["export", "a/", "--from"]]])(
+  "%j escapes the name of a file in its error",
+  async (command) => {
+    const { error } = await quorate(...command, "missing\x1b[2J");
+    expect(error).toContain("missing\\x1b[2J");
+  },
+);
+
 test("get prints raw bytes, as etcdctl does", async () => {
   await quorate("put", "raw", text);
   expect(String((await quorate("get", "raw", "--print-value-only")).out)).toBe(`${text}\n`);

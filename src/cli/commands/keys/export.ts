@@ -40,7 +40,6 @@ With --from, it reads a snapshot or continuous backups, and needs no member. TMP
     textFlag("from", "read a snapshot file, or the directory or URL of --backup-dir, and not the cluster"),
     ...restoreFlags,
   ],
-  drawsScreen: true,
   messageBytes,
   async run(context) {
     const { flags, host, positional } = context;

@@ -50,7 +50,6 @@ then keep the lease that they have, or get the one that they had. If that has en
     ),
     switchFlag("with-leased", "also write keys that had or have a lease"),
   ],
-  drawsScreen: true,
   messageBytes,
   async run(context) {
     const { flags, host, positional } = context;

@@ -46,7 +46,6 @@ make it fail too. Then run it again: it resumes where it stopped.
 The old values stay in the store until the next compaction, so it needs space for a second copy. The command checks that first,
 and that each key fits into a request.`,
   examples: "  quorate rename app/config/ shop/config/",
-  drawsScreen: true,
   messageBytes,
   async run({ positional, host, session }) {
     const [from, to] = positional.map(argumentBytes);

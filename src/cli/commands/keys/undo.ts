@@ -36,7 +36,6 @@ completes it. It prints the command that undoes it. A large revision needs twice
     { ...switchFlag("yes", "do not ask"), short: "y" },
     ...backupFlags,
   ],
-  drawsScreen: true,
   messageBytes,
   async run(context) {
     const { flags, host, positional } = context;
