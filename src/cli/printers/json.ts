@@ -3,6 +3,7 @@
  * message, zero values are omitted, numbers have no quotes, and bytes are in base64.
  */
 
+import { base64Text } from "../../base/bytes.js";
 import { hexId, jsonText } from "../../base/go/format.js";
 import type { Member, ResponseHeader, WatchEvent } from "../../client/index.js";
 import type { ResponseOp, TxnResponse } from "../../gen/etcdserver.js";
@@ -88,7 +89,7 @@ function partsOf(item: Printable, hex: boolean): JsonParts {
       return objectParts([
         ...fieldsOf(header ?? {}, headerShape),
         ...own,
-        listField('"keys":', keys, base64Text),
+        listField('"keys":', keys, bytesJson),
       ]);
     }
     case "leaseList": {
@@ -160,8 +161,8 @@ function jsonOf(item: Exclude<Printable, { readonly kind: LongKind }>, hex: bool
       const used = grants.map(({ role, permission }) => {
         return `{"role":${jsonText(role)},"perm":${message(permission, permissionShape)}}`;
       });
-      const asked = [`"user":${jsonText(user)}`, `"access":"${access}"`, `"key":${base64Text(range.key)}`];
-      if (range.rangeEnd.length > 0) asked.push(`"range_end":${base64Text(range.rangeEnd)}`);
+      const asked = [`"user":${jsonText(user)}`, `"access":"${access}"`, `"key":${bytesJson(range.key)}`];
+      if (range.rangeEnd.length > 0) asked.push(`"range_end":${bytesJson(range.rangeEnd)}`);
       return `{${asked.join(",")},"allowed":${grants.length > 0},"by":[${used.join(",")}]}`;
     }
     case "rows":
@@ -194,8 +195,8 @@ function withHeaderFields(header: ResponseHeader | undefined, own: readonly stri
   return object([...fieldsOf(header ?? {}, headerShape), ...own]);
 }
 
-function base64Text(bytes: Uint8Array): string {
-  return `"${(bytes instanceof Buffer ? bytes : Buffer.from(bytes)).toString("base64")}"`;
+function bytesJson(bytes: Uint8Array): string {
+  return `"${base64Text(bytes)}"`;
 }
 
 /** Formats a field with a list that may be long. An empty list is null, as in `list`. */
@@ -278,7 +279,7 @@ function valueText(value: unknown, shape: Shape | undefined): string | undefined
   if (value === undefined || value === 0n || value === 0 || value === false || value === "") return undefined;
   if (typeof value === "string") return jsonText(value);
   if (value instanceof Uint8Array) {
-    return value.length === 0 ? undefined : base64Text(value);
+    return value.length === 0 ? undefined : bytesJson(value);
   }
   if (Array.isArray(value)) {
     if (value.length === 0) return undefined;
