@@ -11,7 +11,7 @@ const runBytesUsual = 16 * 1024 * 1024;
 export class SortedList<Pair extends SpooledPair> {
   count = 0;
   /** The smallest and the largest key. */
-  span: { readonly first: string; readonly last: string } | undefined;
+  span: { first: string; last: string } | undefined;
   private readonly runs: SpooledList<Pair>[] = [];
   private lastKey = "";
   private unsorted: Pair[] = [];
@@ -39,12 +39,17 @@ export class SortedList<Pair extends SpooledPair> {
     const run = this.runs.at(-1)!;
     for (const pair of pairs) await run.add(pair);
     this.lastKey = pairs.at(-1)!.key;
-    const ends = [pairs[0]!.key, this.lastKey, ...Object.values(this.span ?? {})].sort();
-    this.span = { first: ends[0]!, last: ends.at(-1)! };
+    this.span ??= { first: this.lastKey, last: this.lastKey };
+    if (pairs[0]!.key < this.span.first) this.span.first = pairs[0]!.key;
+    if (this.lastKey > this.span.last) this.span.last = this.lastKey;
   }
 
   [Symbol.asyncIterator](): AsyncIterator<Pair> {
+    return this.sorted()[Symbol.asyncIterator]();
+  }
+
+  protected sorted(): AsyncIterable<Pair> {
     const runs = this.runs.length > 0 ? this.runs : [new SpooledList<Pair>(this.spool)];
-    return merged(runs, (a, b) => a.key < b.key)[Symbol.asyncIterator]();
+    return merged(runs, (a, b) => a.key < b.key);
   }
 }

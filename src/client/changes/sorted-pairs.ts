@@ -14,7 +14,7 @@ export class SortedPairs extends SortedList<InputPair> {
   /** Yields each key once. Errors: FormatError if a key has two values. */
   override async *[Symbol.asyncIterator](): AsyncGenerator<InputPair, void, undefined> {
     let last: InputPair | undefined;
-    for await (const pair of { [Symbol.asyncIterator]: () => super[Symbol.asyncIterator]() }) {
+    for await (const pair of this.sorted()) {
       if (pair.key === last?.key) checkRepetition(last, pair);
       else yield pair;
       last = pair;

@@ -40,6 +40,14 @@ test("pairs that do not fit into memory come back in order, each key once, from 
   await spool[Symbol.asyncDispose]();
 });
 
+test("the span has the keys of all runs, because an import takes each key for new if the span is empty in the cluster", async () => {
+  const keys = ["m", "a", "z", "n"].flatMap((start) =>
+    Array.from({ length: 40 }, (_, at) => start + (10 + at)),
+  );
+  await using spool = new FileSpool({ TMPDIR: directory });
+  expect((await sorted(keys, spool)).span).toEqual({ first: "a10", last: "z49" });
+});
+
 test("two values for a key are found in different runs, and both lines are named", async () => {
   const pairs = new SortedPairs(new FileSpool({ TMPDIR: directory }), 1);
   for (const [at, key] of ["b", "c", "a", "b"].entries())
