@@ -92,6 +92,18 @@ test("etcdctl trusts the CAs in NODE_EXTRA_CA_CERTS, though its start script hid
   expect(await promisify(execFile)(etcdctl, args, { env })).toEqual({ stdout: "OK\n", stderr: "" });
 });
 
+test.each([
+  ["service list", true],
+  ["--debug servi list", true],
+  ["get key", false],
+])("Node.js starts with NODE_EXTRA_CA_CERTS for `quorate %s`: %s", (command, isPassed) => {
+  // The checks of `service` use `fetch`, which knows only the CAs that Node.js was started with.
+  writeFileSync(join(folder, "node"), '#!/bin/sh\nprintf %s "$NODE_EXTRA_CA_CERTS"\n', { mode: 0o755 });
+  const env = { PATH: `${folder}:${process.env.PATH}`, NODE_EXTRA_CA_CERTS: "ca.crt" };
+  const quorate = join(repositoryRoot, "bin/quorate");
+  expect(execFileSync(quorate, command.split(" "), { env, encoding: "utf8" })).toBe(isPassed ? "ca.crt" : "");
+});
+
 test("a key and a value that are not UTF-8 arrive as they were typed", async () => {
   const puts: string[] = [];
   using fake = await startFakeServer({
