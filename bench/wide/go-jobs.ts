@@ -66,6 +66,12 @@ const oneMember: readonly Job[] = [
     count: 200,
     clients: 5,
   }),
+  {
+    ...on("one", "go-replay-txns", "replay of {keys} events of transactions", go("replay-txns"), {
+      keys: 60_000,
+    }),
+    figure: "cpu",
+  },
   on("auth", "go-login", "{count} logins, {clients} clients", go("login"), { count: 8, clients: 4 }),
   on("auth", "go-put-token", "{count} puts, {clients} clients", go("put"), { count: 3_000, clients: 20 }),
   {

@@ -10,6 +10,8 @@ export interface Stage extends Network {
   /** The keys below `storePrefix`, each written by its own put. */
   readonly store: { readonly keys: number; readonly bytes: number };
   readonly password?: string;
+  /** For jobs that take seconds. */
+  readonly runsMax?: number;
 }
 
 export const storePrefix = "store/";
@@ -18,7 +20,7 @@ const someKeys = { keys: 1_000, bytes: 256 };
 export const stages = {
   one: { title: "", members: 1, store: someKeys },
   small: { title: "", members: 1, store: someKeys },
-  large: { title: "", members: 1, store: { keys: 100_000, bytes: 1_200 } },
+  large: { title: "", members: 1, store: { keys: 100_000, bytes: 1_200 }, runsMax: 2 },
   three: { title: "three members with TLS", members: 3, security: "mutual-tls", store: someKeys },
   tls: { title: "with a client certificate", members: 1, security: "mutual-tls", store: someKeys },
   auth: { title: "with authentication", members: 1, store: someKeys, password: "benchmark" },

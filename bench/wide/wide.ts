@@ -94,6 +94,8 @@ async function prepare(bench: Bench, cluster: BenchCluster, stage: StageName): P
 }
 
 async function measureJob(bench: Bench, clusters: Clusters, job: ListedJob): Promise<WideRow> {
+  const { runsMax = Infinity }: Stage = stages[job.stage];
+  const runs = job.isOnce ? 1 : Math.min(bench.options.runs, runsMax);
   const size = sizeOf(job, bench.options);
   const samples: WideRow["samples"] = {};
   const row: WideRow = {
@@ -108,7 +110,7 @@ async function measureJob(bench: Bench, clusters: Clusters, job: ListedJob): Pro
   ]);
   if (job.floor !== undefined) turns.push(["floor", clusters[0]!, job.floor]);
   await settle(clusters.map((cluster) => ({ cpuSeconds: () => sumOf(cluster, threadsCpuSeconds) })));
-  for (let round = 0; round < (job.isOnce ? 1 : bench.options.runs); round++) {
+  for (let round = 0; round < runs; round++) {
     for (const [side, cluster, work] of inRandomOrder(turns)) {
       try {
         samples[side] = [...(samples[side] ?? []), await runOnce(bench, cluster, job, work, round)];

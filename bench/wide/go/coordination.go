@@ -15,14 +15,14 @@ const (
 	ttlSeconds           = 600
 )
 
-// receive calls each for the next events of a watch, which must have rising revisions.
+// receive calls each for the next events of a watch, which must be in the order of their revisions.
 func receive(events clientv3.WatchChan, total int, each func(*clientv3.Event)) {
 	for last := int64(0); total > 0; {
 		response, open := <-events
 		check(response.Err())
 		expect(open, "a watch has ended")
 		for _, event := range response.Events {
-			expect(event.Kv.ModRevision > last, "revision %d follows %d", event.Kv.ModRevision, last)
+			expect(event.Kv.ModRevision >= last, "revision %d follows %d", event.Kv.ModRevision, last)
 			last = event.Kv.ModRevision
 			total--
 			each(event)
@@ -59,6 +59,20 @@ func replay() {
 		receive(client.Watch(watching, *prefix, clientv3.WithPrefix(), clientv3.WithRev(next)), *keys, func(event *clientv3.Event) {
 			expect(event.Kv.ModRevision == next && len(event.Kv.Value) == *bytes, "the event of revision %d is wrong", next)
 			next++
+		})
+	})
+}
+
+// replayTxns reads -keys events that transactions have written. etcd sends 1,000 revisions at a time, so it is much faster here than in replay.
+func replayTxns() {
+	writer := connect(0)
+	first := must(writer.Get(ctx, *prefix)).Header.Revision + 1
+	commitAll(writer, putsOf(0, *keys))
+	repeat(func(client *clientv3.Client, _ int) {
+		number := 0
+		receive(client.Watch(ctx, *prefix, clientv3.WithPrefix(), clientv3.WithRev(first)), *keys, func(event *clientv3.Event) {
+			expect(string(event.Kv.Value) == valueOf(number), "event %d is wrong", number)
+			number++
 		})
 	})
 }

@@ -41,7 +41,7 @@ var jobs = map[string]func(){
 	"put": put, "get": get, "delete": deleteEach, "delete-prefix": deletePrefix, "txn": txn, "compare-and-put": compareAndPut,
 	"list": list, "keys-only": keysOnly, "count": countKeys, "pages": pages,
 	"compact": compact, "hash": hash, "defragment": defragment,
-	"watch": watch, "replay": replay, "lease": lease, "keep-alive": keepAlive, "revoke": revoke,
+	"watch": watch, "replay": replay, "replay-txns": replayTxns, "lease": lease, "keep-alive": keepAlive, "revoke": revoke,
 	"stm": stm, "lock": lock, "elect": elect,
 	"login": login, "connect": connectAndGet, "handshake": handshake,
 	"history": history, "changes": changes, "undo": undo, "rename": rename, "import": importFile, "size": size,
