@@ -131,7 +131,7 @@ test("an import that is stopped says how far it got, and can continue", async ()
   const stopped = Promise.withResolvers<void>();
   let writes = 0;
   await page.context().route("**/v3/kv/txn", async (route) => {
-    if (++writes > 7) await stopped.promise;
+    if (++writes > 4) await stopped.promise;
     await route.continue();
   });
   await click("Write 2,000 keys");
@@ -140,7 +140,8 @@ test("an import that is stopped says how far it got, and can continue", async ()
   stopped.resolve();
   const text = await page.getByText("Stopped after").innerText();
   const stored = Object.keys(await storedPairs(client)).length;
-  expect(stored).toBeLessThan(1_500);
+  // Four answers let at most eight more transactions begin.
+  expect(stored).toBeLessThanOrEqual(12 * 128);
   expect(text).toBe(`Stopped after ${stored.toLocaleString("en")} of 2,000 keys.`);
   await click("Write 2,000 keys");
   await page.getByText("Wrote 2,000 keys").waitFor();
