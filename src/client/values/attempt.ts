@@ -76,6 +76,7 @@ export class Attempt implements Stm {
   }
 
   put(key: BytesLike, value: unknown, options: Partial<WithCodec<unknown>> & KeptLeaseOption = {}): void {
+    const codec = codecOf(options);
     if (hasTtl(options))
       throw unsentError(
         GrpcCode.InvalidArgument,
@@ -83,7 +84,7 @@ export class Attempt implements Stm {
       );
     const id = this.idOf(key);
     const lease = options.lease === undefined ? undefined : leaseIdOf(options.lease);
-    const write = encodeValue(key, value, codecOf(options)).then(
+    const write = encodeValue(key, value, codec).then(
       (bytes): Write => ({ type: "put", value: bytes, lease }),
     );
     // `plan` reports the error, unless the function throws first.
