@@ -139,11 +139,13 @@ export class QuorateClient implements AsyncDisposable {
     change: (text: string | undefined) => string | Promise<string>,
     options?: UpdateOptions,
   ): Promise<string>;
-  update(
+  async update(
     key: BytesLike,
     change: (value: never) => unknown,
     options: Partial<WithCodec<unknown>> & UpdateOptions = {},
   ): Promise<unknown> {
+    // A schema in place of the options gets its own advice, before its fields are refused as options.
+    codecOf(options);
     const withCodec = options as WithCodec<unknown>;
     return this.stm(async (tx) => {
       tx.put(key, await change((await tx.get(key, withCodec)) as never), withCodec);
@@ -182,8 +184,9 @@ export class QuorateClient implements AsyncDisposable {
     prefix: BytesLike,
     options: LiveOptions & Partial<LiveDecoder<Value>> = {},
   ): Promise<LiveCopy<Value>> {
+    const decoder = decoderOf(options);
     checkOptions(options);
-    return this.copies.open(prefix, decoderOf(options), options);
+    return this.copies.open(prefix, decoder, options);
   }
 
   /** Begins a transaction. Same as `kv.txn()`. */

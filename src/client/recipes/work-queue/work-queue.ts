@@ -33,9 +33,9 @@ export class WorkQueue<Job = string, Input = Job> {
     options: WorkQueueOptions<Job, Input> = {},
   ) {
     checkArguments(name);
+    this.codec = codecOf(options);
     checkOptions(options);
     this.keys = jobKeysOf(name);
-    this.codec = codecOf(options);
   }
 
   /**
