@@ -19,7 +19,9 @@ export function execute(
     ? ["/bin/sh", "-c", 'trap "" HUP; exec "$@"', "sh", ...command]
     : command;
   const stdio = output === "inherit" ? "inherit" : "pipe";
-  return new Promise((resolve) => {
+  // It starts first, because this process can be killed between the two starts.
+  const guard = stop && startGuard(environment);
+  return new Promise<ChildEnd>((resolve) => {
     let child: ChildProcess;
     try {
       child = spawn(program, rest, {
@@ -38,7 +40,9 @@ export function execute(
     child.once("error", (error: NodeJS.ErrnoException) => {
       resolve({ exitCode: undefined, problem: startProblem(program, error) });
     });
-    if (stop !== undefined && child.pid !== undefined) guard(child, environment);
+    // A program must not run unguarded.
+    guard?.once("error", () => terminateTree(child.pid, environment));
+    if (guard?.pid !== undefined) guard.stdin!.on("error", () => {}).write(String(child.pid ?? ""));
     const stopListening = onAbort(stop, () => {
       // The id of a process that has exited may belong to another one.
       const isRunning = child.exitCode === null && child.signalCode === null;
@@ -53,16 +57,13 @@ export function execute(
       stopListening();
       resolve(endOf(exitCode, signal));
     });
-  });
+  }).finally(() => guard?.kill("SIGKILL"));
 }
 
 /** The guard has a session of its own, so that no signal to the terminal's or the supervisor's process group ends it. */
-function guard(child: ChildProcess, marks: Readonly<Record<string, string>>): void {
-  const args = [builtFile("cli", "program-guard.js")!, String(child.pid), JSON.stringify(marks)];
-  const guarding = spawn(process.execPath, args, { detached: true, stdio: ["pipe", "ignore", "inherit"] });
-  // A program must not run unguarded.
-  guarding.once("error", () => terminateTree(child.pid, marks));
-  child.once("exit", () => guarding.kill("SIGKILL"));
+function startGuard(marks: Readonly<Record<string, string>>): ChildProcess {
+  const args = [builtFile("cli", "program-guard.js")!, JSON.stringify(marks)];
+  return spawn(process.execPath, args, { detached: true, stdio: ["pipe", "ignore", "inherit"] });
 }
 
 function endOf(exitCode: number | null, signal: NodeJS.Signals | null): ChildEnd {

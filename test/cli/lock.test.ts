@@ -61,6 +61,18 @@ test.skipIf(process.platform !== "linux")(
   },
 );
 
+test.skipIf(process.platform !== "linux")(
+  "a program gets SIGTERM when the command is killed just as the program starts",
+  async () => {
+    const program = `trap 'echo stops; exit' TERM; kill -KILL $PPID; sleep 60 & wait; echo unguarded`;
+    const line = ["lock", "early", `--endpoints=${server.endpoint}`, "--", "sh", "-c", program];
+    const command = spawn(join(repositoryRoot, "bin/quorate"), line, {
+      stdio: ["ignore", "pipe", "inherit"],
+    });
+    expect(await Array.fromAsync(createInterface(command.stdout))).toEqual(["stops"]);
+  },
+);
+
 // Like su and sudo, a shell with job control notices a child that is stopped. Its status is 147 then.
 test.skipIf(process.platform !== "linux")(
   "no parent sees its child stopped on the way to SIGTERM",
