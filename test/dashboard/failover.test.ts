@@ -166,6 +166,28 @@ test("another cluster that has got the address of a member does not get the user
   expect(new Set(tokens)).toEqual(new Set([undefined]));
 });
 
+test("a member that lacks quorate's calls, as one of etcd does, gets the user's token", async () => {
+  await using cluster = await startCluster({ members: 2, flags: { enableDashboard: true, bcryptCost: 4 } });
+  const [serving, other] = cluster.members;
+  await enableRoot(serving!.client().auth, "root's");
+  const page = await dashboard.visit(`${serving!.endpoint}/dashboard/#members`);
+  await page.context().route(`${other!.endpoint}/v3/standby/status`, (route) =>
+    route.fulfill({
+      status: 404,
+      headers: {
+        "access-control-allow-origin": serving!.endpoint,
+        "access-control-allow-credentials": "true",
+      },
+      json: { code: 5, message: "Not Found" },
+    }),
+  );
+  const asked = new Map<string, boolean>();
+  page.context().on("request", (request) => asked.set(request.url(), "authorization" in request.headers()));
+  await logIn(page, "root");
+  await expect.poll(() => asked.get(`${other!.endpoint}/v3/maintenance/status`)).toBe(true);
+  expect(asked.get(`${other!.endpoint}/v3/auth/status`)).toBe(false);
+});
+
 test("the tree of keys is marked as old while its member is cut off from the others", async () => {
   await using cluster = await startCluster({ members: 3, flags: { enableDashboard: true } });
   const alone = cluster.members.find(({ isLeader }) => !isLeader)!;

@@ -9,7 +9,7 @@ import { refreshSettings, settings } from "./settings.js";
 export { GatewayError, isDenied };
 
 /** gRPC codes that the page treats in its own way. */
-export const Code = { PermissionDenied: 7, Unavailable: 14 } as const;
+export const Code = { NotFound: 5, PermissionDenied: 7, Unavailable: 14 } as const;
 
 export interface CallOptions extends RequestOptions {
   /** True for a transaction that only reads. */
@@ -66,8 +66,11 @@ function postOf(path: Path, request: object, { isRead = routes[path].isRead }: C
 async function signedPost(path: Path, request: object, options: CallOptions): Promise<Post> {
   const [post, token] = [postOf(path, request, options), sessionToken()];
   if (token === undefined || !options.endpoint) return { ...post, token };
-  // Only this call tells the cluster's id without a login.
-  const { header } = await anonymousRpc("standby/status", {}, options);
+  // Both calls tell the cluster's id without a login. A member of etcd has only the second, which needs a leader.
+  const { header } = await anonymousRpc("standby/status", {}, options).catch((error: GatewayError) => {
+    if (error.code !== Code.NotFound) throw error;
+    return anonymousRpc("auth/status", {}, options);
+  });
   return String(header?.clusterId) === settings().clusterId ? { ...post, token } : post;
 }
 
