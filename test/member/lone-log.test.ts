@@ -1,5 +1,7 @@
 /** --force-new-cluster. If these fail, the last member of a lost cluster keeps others in its quorum, and stands still. */
 import { expect, test } from "vitest";
+import { decodeRaftRequest, encodeRaftRequest, RequestField } from "../../src/core/apply/raft-request.js";
+import { anonymous } from "../../src/core/auth/caller.js";
 import {
   ConfChangeTransition,
   ConfChangeType,
@@ -8,11 +10,13 @@ import {
 import { encodeConfChangeV2, entryConfChange } from "../../src/core/raft/codec.js";
 import { MemoryLog } from "../../src/core/raft/log-store.js";
 import { type Entry, EntryType, emptyConfState } from "../../src/core/raft/types.js";
+import { forcedTimelineEntries } from "../../src/core/timelines/forced-timeline.js";
+import { PlaceEntry, SiteEntry } from "../../src/gen/quorate.js";
 import { loneLog } from "../../src/member/start/lone-log.js";
 import { testMemory } from "../support/fakes/test-memory.js";
 
 const empty = new Uint8Array(0);
-const timeline = { hasId: false, nextId: "", parentId: "", revision: undefined };
+const timeline = { hasId: false, nextId: "", parentId: "", revision: 7, isReadOnly: true };
 const normal = (index: number): Entry => ({ term: 2, index, type: EntryType.Normal, data: empty });
 
 test("all members are removed that the log names, and no entry of its log is dropped", () => {
@@ -57,4 +61,30 @@ test.each([
   log.append([normal(1), { ...normal(2), type: EntryType.ConfChangeV2, data }]);
   const stored = { memberId: 1n, applied: 1, confState: { ...emptyConfState, voters } };
   expect(() => loneLog(log, { ...stored, timeline })).toThrow("was removed");
+});
+
+const promotion = encodeRaftRequest({
+  id: 0n,
+  identity: anonymous,
+  field: RequestField.Place,
+  body: PlaceEntry.encode({
+    step: {
+      $case: "promotion",
+      value: { history: "b", firstRevision: 30_000_000_000_000n, isPractice: false },
+    },
+  }).finish(),
+});
+
+test.each([
+  ["has paused for a switchover", true, [], 7],
+  ["lacks a promotion", true, [promotion], 3e13],
+  ["lacks an earlier force", false, forcedTimelineEntries({ id: "b", lastRevision: 7 }), 1e8 + 7],
+])("the revisions of lost writes are skipped if the store %s", (_what, isReadOnly, unapplied, reached) => {
+  const log = new MemoryLog(testMemory.pool);
+  log.append([normal(1), ...unapplied.map((data, at) => ({ ...normal(2 + at), data }))]);
+  const stored = { memberId: 1n, applied: 1, confState: { ...emptyConfState, voters: [1n, 2n] } };
+  const { entries } = loneLog(log, { ...stored, timeline: { ...timeline, hasId: true, isReadOnly } });
+  expect(SiteEntry.decode(decodeRaftRequest(entries.at(-1)!.data).body).step).toMatchObject({
+    value: { firstRevision: BigInt(reached + unapplied.length + 1e8) },
+  });
 });

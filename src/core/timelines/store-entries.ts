@@ -1,6 +1,7 @@
 /** Which entries of a log concern the store of keys, so that another cluster with this store applies them too. */
+import type { Revision } from "../../base/brand.js";
 import { ProtoError, wireBytes } from "../../base/protobuf/protowire.js";
-import { SiteEntry, StandbyEntry } from "../../gen/quorate.js";
+import { PlaceEntry, SiteEntry, StandbyEntry } from "../../gen/quorate.js";
 import { decodeRaftRequest, RequestField, requestFieldOf } from "../apply/raft-request.js";
 import { requestRow, requestTable } from "../apply/request-table.js";
 import { type Entry, EntryType } from "../raft/types.js";
@@ -46,6 +47,16 @@ export function leavesTimeline(entry: Pick<Entry, "type" | "data">): boolean {
   if (field !== RequestField.Standby) return true;
   const step = StandbyEntry.decode(body).step?.$case;
   return step !== "came" && step !== "handOver";
+}
+
+/** The first revision of the timeline that a role entry starts; 0 if it skips none. Undefined if the entry starts no timeline. */
+export function firstRevisionOf({ data }: Pick<Entry, "data">): Revision | undefined {
+  const { field, body } = decodeRaftRequest(data);
+  const codec =
+    field === RequestField.Site ? SiteEntry : field === RequestField.Place ? PlaceEntry : StandbyEntry;
+  const { step } = codec.decode(body);
+  const isStart = step?.$case === "promotion" || step?.$case === "timelineStarted";
+  return isStart ? Number(step.value.firstRevision) : undefined;
 }
 
 /** The request that gives the current timeline its id, unless it has one. */

@@ -21,7 +21,7 @@ import type { MemoryLog } from "../../core/raft/log-store.js";
 import { type ConfState, type Entry, EntryType, type HardState } from "../../core/raft/types.js";
 import { ReasonError, reason } from "../../core/start/reasons.js";
 import { forcedTimelineEntries } from "../../core/timelines/forced-timeline.js";
-import { isRoleEntry } from "../../core/timelines/store-entries.js";
+import { firstRevisionOf, isRoleEntry } from "../../core/timelines/store-entries.js";
 
 interface LoneLogOptions {
   readonly memberId: MemberId;
@@ -34,8 +34,9 @@ interface LoneLogOptions {
     /** Two random ids. The second one names the store's timeline, if need be. */
     readonly nextId: string;
     readonly parentId: string;
-    /** The store's revision. Undefined at a read-only cluster, which gets its timelines from the primary. */
-    readonly revision: Revision | undefined;
+    readonly revision: Revision;
+    /** A read-only cluster gets its ids from the primary. */
+    readonly isReadOnly: boolean;
   };
   /** They replace the member's stored ones. Undefined keeps those, as etcd does. */
   readonly peerUrls?: readonly string[] | undefined;
@@ -75,20 +76,28 @@ export function loneLog(
     const update = { ...promotion, peerUrls, isPromote: false };
     change(ConfChangeType.UpdateNode, memberId, encodeChangeContext(memberId, update));
   }
-  const { revision, nextId: id } = timeline;
-  const hasId = timeline.hasId || hasRoleEntry(log, applied);
-  // An only member has lost nothing. Each entry takes at most one revision.
-  const lastRevision = ids.length > 1 && revision !== undefined ? revision + last - applied : undefined;
-  const parentId = hasId ? undefined : timeline.parentId;
-  if (hasId || lastRevision !== undefined)
-    for (const data of forcedTimelineEntries({ id, lastRevision, parentId })) add(EntryType.Normal, data);
+  for (const data of timelineEntries(log, { applied, timeline }, ids.length > 1)) add(EntryType.Normal, data);
   return { entries, hardState: { ...hardState, commit: last + entries.length } };
 }
 
-function hasRoleEntry(log: MemoryLog, after: Index): boolean {
-  for (let index = after + 1; index <= log.lastIndex(); index++)
-    if (isRoleEntry(log.entry(index))) return true;
-  return false;
+/** The store may lack the end of the log, which can name a timeline, end a pause, or start a timeline far above the store's revision. */
+function timelineEntries(
+  log: Entries,
+  { applied, timeline }: Pick<LoneLogOptions, "applied" | "timeline">,
+  hadOthers: boolean,
+): readonly Uint8Array[] {
+  const last = log.lastIndex();
+  const roleEntries: Entry[] = [];
+  for (let index = applied + 1; index <= last; index++)
+    if (isRoleEntry(log.entry(index))) roleEntries.push(log.entry(index));
+  const hasId = timeline.hasId || roleEntries.length > 0;
+  if (!hasId && (timeline.isReadOnly || !hadOthers)) return [];
+  const starts = roleEntries.flatMap((entry) => firstRevisionOf(entry) ?? []);
+  // An only member has lost nothing. Each other entry takes at most one revision.
+  const lastRevision = hadOthers ? Math.max(timeline.revision, ...starts) + last - applied : undefined;
+  // A drill's promotion leaves its timeline without an id.
+  const parentId = !hasId || starts.length > 0 ? timeline.parentId : undefined;
+  return forcedTimelineEntries({ id: timeline.nextId, lastRevision, parentId });
 }
 
 /** All members that the log names. Some may have been removed again: to remove them twice changes nothing. */
