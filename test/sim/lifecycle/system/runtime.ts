@@ -163,8 +163,13 @@ function globalsOf(process: Process, env: Readonly<Record<string, string>>) {
 }
 
 function processObject(process: Process, env: Readonly<Record<string, string>>, uptimeMs: () => number) {
-  const output = { write: (text: string | Uint8Array) => process.print(text), on: nothing };
   const { version, versions, nextTick } = globalThis.process;
+  // Like a file, the output takes each chunk at once.
+  const write = (text: string | Uint8Array, written?: () => void): void => {
+    process.print(text);
+    if (written !== undefined) nextTick(written);
+  };
+  const output = { write, writableLength: 0, errored: null, on: nothing };
   return Object.assign(new events(), {
     version,
     versions,
