@@ -283,7 +283,7 @@ export function isRetryable(error: unknown): boolean {
  * True if a stream should be opened again, perhaps at another endpoint. Besides temporary errors and overload, the stream was reset, or
  * this member is not the one to ask: it has no vote, or another cluster accepts the writes.
  */
-export function isTransient(error: unknown): error is QuorateClientError {
+export function isStreamRetryable(error: unknown): error is QuorateClientError {
   if (!(error instanceof QuorateClientError) || error instanceof ClosedError) return false;
   const isReset = error.code === GrpcCode.Internal || error.code === GrpcCode.Canceled;
   return isTemporary(error) || isOverload(error) || isReset || isWrongMember(error);

@@ -44,7 +44,7 @@ test("a closed client is recognised by the error's class, not by its text", asyn
   await client.close();
   const error = await client.kv.get("k").catch((thrown) => thrown);
   expect(error).toBeInstanceOf(other.ClientClosedError);
-  expect(other.isTransient(error)).toBe(false);
+  expect(other.isStreamRetryable(error)).toBe(false);
   const fromServer = new one.QuorateClientError(one.GrpcCode.Unavailable, error.message, false, "proxy");
-  expect(other.isTransient(fromServer)).toBe(true);
+  expect(other.isStreamRetryable(fromServer)).toBe(true);
 });

@@ -2,7 +2,7 @@ import { setTimeout, type Timer } from "../../base/timers.js";
 import {
   AuthError,
   type AuthProblem,
-  isTransient,
+  isStreamRetryable,
   isWrongMember,
   type QuorateClientError,
   TlsError,
@@ -147,7 +147,7 @@ export class ReconnectingStream<Request, Response> {
     this.abandon();
     // Wrong settings show at the first stream. Later ones wait until a certificate is renewed.
     const isRefused = !this.hasOpened && error instanceof TlsError && error.isFinal;
-    const mayRecover: boolean = !isRefused && isTransient(error);
+    const mayRecover: boolean = !isRefused && isStreamRetryable(error);
     const hasNewToken = error instanceof AuthError && stream?.renewToken(error.problem) === true;
     if (mayRecover || (hasNewToken && this.failures < clientLimits.clientTokenRefusalsMax)) {
       this.pause();

@@ -1,7 +1,7 @@
 /** Follows a key or a prefix across lost connections, compactions and other timelines. All recipes watch in this way. */
 import { pause } from "../../base/timers.js";
 import { toKeyRange } from "../bytes.js";
-import { canceledBy, isTransient } from "../errors.js";
+import { canceledBy, isStreamRetryable } from "../errors.js";
 import {
   type BytesLike,
   type ConnectionListener,
@@ -84,7 +84,7 @@ export async function* follow(
     } catch (error) {
       const mayWait = !signal?.aborted && !(needsServer && keys.revision === 0n);
       if (error instanceof WatchCanceledError && error.compactRevision !== undefined) mustRead = true;
-      else if (isTransient(error) && mayWait) report(error);
+      else if (isStreamRetryable(error) && mayWait) report(error);
       else throw error;
     } finally {
       watch?.close();

@@ -2,7 +2,7 @@
 
 import { eitherSignal, onAbort } from "../../base/async/on-abort.js";
 import { setTimeout, type Timer } from "../../base/timers.js";
-import { isTransient } from "../errors.js";
+import { isStreamRetryable } from "../errors.js";
 import { type CallOptions, type Compare, compare, type ResponseHeader } from "../index.js";
 import { clientLimits } from "../limits.js";
 import { awaitRelease, lossController } from "../loss.js";
@@ -136,7 +136,7 @@ export abstract class HeldEntry implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     const { lost } = this.session;
     await awaitRelease(this.leave(), lost).catch((error: unknown) => {
-      if (!lost.aborted && !isTransient(error)) throw error;
+      if (!lost.aborted && !isStreamRetryable(error)) throw error;
     });
   }
 }

@@ -1,6 +1,6 @@
 /** Repeats work after errors that pass by themselves, such as those of an outage. */
 import { pause } from "../../base/timers.js";
-import { GrpcCode, isTransient, QuorateClientError, TlsError, WatchCanceledError } from "../errors.js";
+import { GrpcCode, isStreamRetryable, QuorateClientError, TlsError, WatchCanceledError } from "../errors.js";
 import { jitteredBackoffMs } from "../jitter.js";
 import { RecipeError } from "./recipe-error.js";
 
@@ -15,7 +15,7 @@ function mayStartOver(error: unknown): error is Error {
   if (!(error instanceof QuorateClientError)) return false;
   if (error.refusal !== undefined) return error.refusal !== "usage-limit";
   // etcd gives some of its timeouts the code Unknown.
-  return error.code === GrpcCode.Unknown || isTransient(error);
+  return error.code === GrpcCode.Unknown || isStreamRetryable(error);
 }
 
 /**

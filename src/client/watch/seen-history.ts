@@ -17,7 +17,7 @@ import {
   compactedText,
   GrpcCode,
   isClientError,
-  isTransient,
+  isStreamRetryable,
   QuorateClientError,
   refusingRole,
 } from "../errors.js";
@@ -125,7 +125,7 @@ function unlessRefused<Answer>(call: Promise<Answer>): Promise<Answer | undefine
   return call.catch((error: unknown) => {
     if (!(error instanceof QuorateClientError)) throw error;
     const role = refusingRole(error.message);
-    if (isTransient(error) && (role === undefined || role === roleTexts.starting)) throw error;
+    if (isStreamRetryable(error) && (role === undefined || role === roleTexts.starting)) throw error;
     return undefined;
   });
 }
