@@ -86,7 +86,7 @@ export class Member {
     await Promise.all([type(command, other.url), restart()]);
   }
 
-  async restore(file: string): Promise<void> {
+  async restore(file: string, ...furtherFlags: readonly string[]): Promise<void> {
     await this.wipe();
     const flags = [
       ...[`--name=${this.name}`, `--data-dir=${this.dataDir}`],
@@ -94,6 +94,7 @@ export class Member {
         `--initial-advertise-peer-urls=${this.peerUrl}`,
         `--initial-cluster=${this.shared().initialCluster}`,
       ],
+      ...furtherFlags,
     ];
     const { exitCode, error } = await run(["snapshot", "restore", file, ...flags], { program: "etcdutl" });
     expect(exitCode, error).toBe(0);

@@ -88,7 +88,7 @@ test("a revision that a restore uses again has its new time, and a damaged file 
   await member.type(`snapshot save ${path("old.db")}`);
   const lost = await timedPut(client);
   await noted(client, lost.revision);
-  await member.restore(path("old.db"));
+  await member.restore(path("old.db"), "--bump-revision=0");
   await member.start();
   await member.serves("old");
   const again = await timedPut(client);
