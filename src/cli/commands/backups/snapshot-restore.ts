@@ -79,7 +79,7 @@ export const snapshotRestoreCommand: CommandSpec = {
     ),
     switchFlag(
       "mark-compacted",
-      "count everything before the new revision as compacted (required with --bump-revision)",
+      "count everything before the new revision as compacted (required with a --bump-revision above 0)",
     ),
     ...restoreFlags,
     intFlag("initial-memory-map-size", "ignored: files are not mapped into memory"),
