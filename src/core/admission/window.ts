@@ -58,7 +58,7 @@ export function nextWindow(window: Window, round: Round): Window {
   // A write waits for the sync under way, and then for its own.
   const syncsMs = 2 * round.diskMs;
   const baseMs = Math.max(bestMs, syncsMs);
-  const targetMs = baseMs + Math.max(figures.queueMs, baseMs);
+  const targetMs = baseMs + Math.max(figures.queueMs, syncsMs, Math.min(bestMs, figures.queueMsMax));
   const usedCost = Math.min(window.cost, round.peakCost);
   const fit = targetMs / round.delayMs;
   // With distance or slow disks, doubling up to what a burst needs would take seconds.

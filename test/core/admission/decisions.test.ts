@@ -68,6 +68,7 @@ test.for([
   ["grows in a distant cluster", 200, 200, 200, 300, 900, 600, 200],
   ["stays after one pause", 10, 10, 900, 300, 900, 300, 10],
   ["is halved by a lasting queue", 10, 100, 100, 300, 900, 150, 10],
+  ["is halved by a queue above half an election timeout", 1_000, 1_600, 1_600, 300, 900, 150, 1_000],
   ["keeps a share beside a member without a window", 10, 600, 600, 20, 6_000, 100, 10],
   ["never closes", 10, 6_000, 6_000, 20, 600, 16, 10],
   ["learns a longer delay in a quiet cluster", 10, 90, 90, 16, 48, 62.5, 90],

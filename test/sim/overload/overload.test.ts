@@ -105,7 +105,7 @@ describe("a flood", () => {
 describe("the rules against overload", () => {
   const seedCount = isLongRun ? 2_000 : 200;
   /** So many seeds may show a harm. These numbers may only fall. */
-  const harmedMax = isLongRun ? 33 : 6;
+  const harmedMax = isLongRun ? 31 : 6;
   /** A fault that strikes only in some timings shows in the number of cases that had to be repeated. */
   const repeatedPartMax = 0.05;
 
