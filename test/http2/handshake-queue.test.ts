@@ -20,12 +20,12 @@ async function listen(endpoint: "client" | "peer"): Promise<number> {
 
 test("a member passes the queue, and a client that has left it gets no handshake", async () => {
   const [peerPort, port] = [await listen("peer"), await listen("client")];
-  // Holds the queue for as long as the test needs it.
-  const turns: (() => void)[] = [];
-  using held = vi
-    .spyOn(processLoop.readings as LoopSource, "nextTurn")
-    .mockImplementation(() => new Promise((run) => turns.push(run)));
+  // The first handshake holds the queue for as long as the test needs it.
+  const first = Promise.withResolvers<void>();
+  using held = vi.spyOn(processLoop.readings as LoopSource, "settled").mockReturnValue(first.promise);
   processLoop.handshakes.add({ sinceMs: performance.now(), begin: () => true });
+  expect(held).toHaveBeenCalledOnce();
+  held.mockRestore();
   // A ClientHello without content, to which a handshake would respond with an alert.
   const leaver = connectNet(port, host).end(Buffer.from("160301000401000000", "hex"));
   const received = leaver.toArray();
@@ -34,9 +34,8 @@ test("a member passes the queue, and a client that has left it gets no handshake
   const connected = once(patient, "secureConnect");
   const member = connect({ host, port: peerPort, ca });
   await once(member, "secureConnect");
-  held.mockRestore();
   expect(patient.authorized).toBe(false);
-  for (const run of turns) run();
+  first.resolve();
   await connected;
   expect(await received).toEqual([]);
   for (const socket of [member, patient]) socket.destroy();
