@@ -1,4 +1,33 @@
+const wakeUps = "Each commit wakes each member several times, and finds its code cold in the CPU's caches.";
+const newCode =
+  "V8 is still compiling this code on a new member, which takes a quarter to a half of its CPU time.";
+const handshake =
+  "A bare Node.js server is slower too, and each connection checks that the certificate files are current.";
+
 /** Why a row of the wide table is slower than in etcd, by its id. A cause is shown only beside a ratio above 1. */
 export const causes: Readonly<Record<string, string>> = {
   "resident-empty": "Node.js has a fixed cost in memory.",
+  "memory-large": "Node.js has a fixed cost in memory.",
+  "commit-tls-3m": wakeUps,
+  "commit-kubernetes-p50": wakeUps,
+  "commit-kubernetes-cpu": wakeUps,
+  "go-put-3m": wakeUps,
+  "go-lock-3m": "A lock is three commits in a row, and each wakes each member several times.",
+  "go-txn-3m": newCode,
+  "go-stm-3m": newCode,
+  "go-first-list": newCode,
+  "json-txn": newCode,
+  "client-queue": newCode,
+  "go-handshake": handshake,
+  "go-connect": handshake,
+  "cli-history-small":
+    "It searches the whole history for the key's earlier lives; the Go program follows only the last.",
+  "cli-import-large":
+    "It checks the whole file first, and each put has a condition; the Go program only writes.",
+  "cli-undo-large":
+    "It checks each key for later changes, and writes with conditions; the Go program only copies.",
+  "cli-rename": "It reads all keys twice, to check names, sizes and the quota before it moves any.",
+  "cli-snapshot-save-large": "The member builds a file in etcd's format, where etcd sends its own.",
+  "offline-status-large": "It also verifies the SHA-256, and reads the file where etcdutl maps it.",
+  "offline-restore-large": "It checks and converts each record, where etcdutl copies the file.",
 };
