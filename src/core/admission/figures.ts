@@ -9,8 +9,8 @@ export const admissionFigures = {
   /** The delay that queueing in the log may add: half a heartbeat interval. A distant or slow cluster may double its delay. */
   queueMs: 50,
   /**
-   * Only slow disks justify a longer queue than half an election timeout. The best delay is also long where the CPUs are saturated, and those
-   * would then apply a whole window without a heartbeat.
+   * Only slow disks justify a longer queue than half the default election timeout. The best delay is also long where the CPUs are saturated, and
+   * those would then apply a whole window without a heartbeat.
    */
   queueMsMax: 500,
   /** Distance and slow disks do not hold up a burst at this rate: 1,250 small writes a second. The first window has 62 of them. */
