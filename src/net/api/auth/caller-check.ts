@@ -214,10 +214,11 @@ export class CallerCheck {
 
   private identify(request: unknown, call: CallContext, known?: Identity, refused?: OnRefusal): Identity {
     const { row } = this;
+    const { caller } = row.needs;
     const { member, identification } = this.deps;
     let identity: Identity = anonymous;
     try {
-      if (row.needs.caller !== "nothing") identity = known ?? identification.of(call);
+      if (caller !== "nothing") identity = known ?? identification.of(call, caller !== "anyone");
       if (identity.kind === "user" && call.connection !== undefined) call.connection.user = identity.name;
       if (member.access.auth.enabled) this.check(request, identity);
     } catch (error) {

@@ -26,8 +26,11 @@ export class Identification {
     private readonly deps: IdentificationDeps,
   ) {}
 
-  /** Errors: InvalidAuthToken, and one that says why the name in a certificate is ignored. That name does not replace a bad token. */
-  of(call: CallContext): Identity {
+  /**
+   * Errors: InvalidAuthToken and, if the call `needsName`, one that says why the name in a certificate is ignored. That name does not
+   * replace a bad token.
+   */
+  of(call: CallContext, needsName = true): Identity {
     const { auth } = this.deps.member.access;
     if (!auth.enabled) return anonymous;
     const token = tokenOf(call);
@@ -38,7 +41,8 @@ export class Identification {
       return identity;
     }
     if (!this.options.byCertificate) return anonymous;
-    if (call.ignoredName !== undefined) throw errorWithReason("UserEmpty", call.ignoredName.reason);
+    if (needsName && call.ignoredName !== undefined)
+      throw errorWithReason("UserEmpty", call.ignoredName.reason);
     const name = call.certificateCommonName;
     return name === undefined ? anonymous : { kind: "user", name, authRevision: auth.revision };
   }

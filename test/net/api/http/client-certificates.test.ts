@@ -175,6 +175,14 @@ test("without the flag, the name gives no rights, the refusal names the flag, an
   await expect.poll(audited).toMatch(/"user":"root","certificate":"root","from":"[^"]+","way":"json"/);
 });
 
+test.each(["standby/status", "auth/status"])(
+  "an ignored name does not bar %s, which anyone may call",
+  async (path) => {
+    const { text } = await send("POST", `${withoutFlag.endpoint}/v3/${path}`, {});
+    expect(JSON.parse(text)).toHaveProperty("header.cluster_id");
+  },
+);
+
 test.each(["Forwarded", "Via", "X-Real-IP", "X-Forwarded-For", "X-Forwarded-Proto"])(
   "a request with a proxy's header %s gets no name, and can log in by a token",
   async (header) => {
