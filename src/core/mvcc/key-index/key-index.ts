@@ -264,20 +264,21 @@ export class KeyIndex implements KeySource {
   }
 
   /**
-   * True if no key of the interval was written or deleted at `fromMain` or later, which must not be below the compacted revision. False
-   * if one was, and if it has more than about `examinedMax` keys.
+   * Returns the first revision from `fromMain` on that wrote or deleted a key of the interval; Infinity if there is none. Returns `fromMain`
+   * if the interval has more than `examinedMax` keys and a leaf. `fromMain` must not be below the compacted revision.
    */
-  isUnchangedFrom({ start, end }: KeyInterval, fromMain: Revision, examinedMax: number): boolean {
+  firstChangeFrom({ start, end }: KeyInterval, fromMain: Revision, examinedMax: number): Revision {
+    let first = Number.POSITIVE_INFINITY;
     this.tree.seek(start);
     let { leaf, slot } = this.tree;
     for (let examined = 0; examined < examinedMax; examined += Math.max(leaf.page.size, 1)) {
       const stop = leaf.page.lowerBound(end);
-      for (; slot < stop; slot++) if (leaf.newest(slot).main >= fromMain) return false;
-      if (stop < leaf.page.size || leaf.next === undefined) return true;
+      for (; slot < stop; slot++) first = Math.min(first, leaf.firstChangeFrom(slot, fromMain));
+      if (first === fromMain || stop < leaf.page.size || leaf.next === undefined) return first;
       leaf = leaf.next;
       slot = 0;
     }
-    return false;
+    return fromMain;
   }
 
   /** Returns the existing key that has `rank` existing keys before it. `rank` must be below `live`. */

@@ -90,6 +90,22 @@ export class KeyLeaf extends KeyNode {
     return this.newest(slot).isBefore(atMain, subEnd) ? reader : this.olderAt(slot, atMain, subEnd);
   }
 
+  /** Returns the first revision of a key from `fromMain` on; Infinity if there is none. */
+  firstChangeFrom(slot: number, fromMain: Revision): Revision {
+    let first = Number.POSITIVE_INFINITY;
+    this.newest(slot);
+    do {
+      if (reader.main < fromMain) return first;
+      first = reader.main;
+    } while (this.readOlder(slot));
+    const history = this.historyAt(slot);
+    if (history === undefined) return first;
+    const row = history.find(fromMain, 0, reader) + 1;
+    if (row === history.count) return first;
+    history.read(row, reader);
+    return reader.main;
+  }
+
   /** Sets `use` to what the key of `slot` takes at `atMain`. Returns false if it was created later. */
   useAt(slot: number, atMain: Revision, use: KeyUse): boolean {
     if (this.revisionAt(slot, atMain) === undefined) return false;

@@ -13,6 +13,8 @@
  * A step sends a bounded number of answers. The other watches of its slices are postponed: they keep their events, and the next
  * steps serve them before any new slice is read. So the cost of one write grows linearly with the watches that get it.
  *
+ * After each answer, a watch whose keys share a leaf of the key index skips to its next event. A wider search would cost more than the answer.
+ *
  * A slice is read when its revisions, and the pairs before them that watches want, are in memory (slice-fetcher.ts). Until then the
  * other slice continues.
  *
@@ -28,6 +30,7 @@ import type { MvccStore } from "../store.js";
 import type { EventBatch } from "./event-batch.js";
 import { readSlice, type WatchSource } from "./history-slice.js";
 import type { LongBatch } from "./long-events.js";
+import { nextEventRevision } from "./next-event.js";
 import { SliceFetcher } from "./slice-fetcher.js";
 import type { Watch } from "./watch.js";
 import { WatchIndex } from "./watch-index.js";
@@ -127,8 +130,7 @@ export class CatchUp {
     for (const [watch, delivery] of this.postponed) {
       if (!this.host.maySend()) return false;
       this.postponed.delete(watch);
-      if (store.watchableFrom(watch.next) === watch.next && this.send(watch, delivery))
-        this.advance(watch, delivery.to, store);
+      if (store.watchableFrom(watch.next) === watch.next) this.send(watch, delivery, store);
     }
     return true;
   }
@@ -173,7 +175,7 @@ export class CatchUp {
       for (let at = watches.length - 1; at >= 0; at--) {
         const watch = watches[at]!;
         if (!isInSlice(watch) || watch.next > batch.lastRevision) continue;
-        if (watch.stream.behind || this.host.maySend()) this.send(watch, delivery);
+        if (watch.stream.behind || this.host.maySend()) this.send(watch, delivery, source.store);
         else this.postponed.set(watch, delivery);
       }
     }
@@ -181,15 +183,16 @@ export class CatchUp {
     return to;
   }
 
-  /** Returns false if the watch was parked instead. */
-  private send(watch: Watch, { batch, to }: Delivery): boolean {
+  /** Parks the watch instead, if its stream has no room. */
+  private send(watch: Watch, { batch, to }: Delivery, store: MvccStore): void {
     if (watch.stream.behind) {
       this.host.park(watch);
-      return false;
+      return;
     }
     const events = batch.eventsFor(watch.next, watch.options & eventOptionsMask);
     if (events !== undefined) watch.stream.sendEvents(watch, events, to);
-    return true;
+    // A failed send ends the stream.
+    if (watch.state === "catchUp") this.advance(watch, nextEventRevision(store, watch, to + 1, 1) - 1, store);
   }
 
   /** The watch has received everything up to `to`. */

@@ -2,7 +2,7 @@
  * Sends committed changes to watches. A watch that keeps up is *live*: the hub finds it by the written keys
  * and sends it the events after each turn, several whole revisions in one answer. A watch that lags, or that
  * starts at a past revision, is served from history (catch-up.ts) until it has received everything. Then it
- * is live. A new watch whose keys have not changed since its start revision needs no history: the key index knows that.
+ * is live. A new watch whose keys have not changed since its start revision needs no history (next-event.ts).
  *
  *   create(past) ──▶ catchUp ──received everything──▶ live ◀── create(now, future)
  *                    ▲     │                           │
@@ -27,7 +27,8 @@ import { CatchUp } from "./catch-up.js";
 import type { EventBatch } from "./event-batch.js";
 import { readSlice, type WatchSource } from "./history-slice.js";
 import type { LongBatch } from "./long-events.js";
-import { type Watch, type WatchGroup, watchedInterval } from "./watch.js";
+import { nextEventRevision } from "./next-event.js";
+import type { Watch, WatchGroup } from "./watch.js";
 import { WatchIndex } from "./watch-index.js";
 import { eventOptionsMask, WatchOption } from "./watch-options.js";
 import type { StreamHub } from "./watch-stream.js";
@@ -144,10 +145,9 @@ export class WatchHub implements StreamHub {
   }
 
   begin(watch: Watch): void {
-    const source = this.current();
-    const { revision } = source.store;
-    if (watch.next <= revision && hasMissedNothing(source, watch)) watch.next = revision + 1;
-    this.move(watch, watch.next > revision ? "live" : "catchUp");
+    const { store, readable } = this.current();
+    if (readable) watch.next = nextEventRevision(store, watch, watch.next, limits.watchIndexedKeysMax);
+    this.move(watch, watch.next > store.revision ? "live" : "catchUp");
   }
 
   end(watch: Watch): void {
@@ -318,12 +318,4 @@ function anyOf(live: PreviousWatches, behind: PreviousWatches, parked: PreviousW
     },
     wantsPrevious: (key) => live.wantsPrevious(key) || behind.wantsPrevious(key) || parked.wantsPrevious(key),
   };
-}
-
-/** Most watches that clients resume after a restart have missed nothing. Each would otherwise wait for a sweep through the history. */
-function hasMissedNothing({ store, readable }: WatchSource, watch: Watch): boolean {
-  const { next } = watch;
-  if (!readable || store.watchableFrom(next) !== next || store.gaps.isBetween(next - 1, store.revision))
-    return false;
-  return store.index.isUnchangedFrom(watchedInterval(watch), next, limits.watchUnchangedKeysMax);
 }

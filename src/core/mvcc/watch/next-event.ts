@@ -1,0 +1,18 @@
+/**
+ * Lets a watch skip the revisions that have nothing for it. The key index knows when a few keys have changed, so their watch need not read
+ * the history of all the others. Most watches that clients resume after a restart have missed nothing, and are live at once.
+ */
+import type { Revision } from "../../../base/brand.js";
+import type { MvccStore } from "../store.js";
+import { type Watch, watchedInterval } from "./watch.js";
+
+/**
+ * Returns a revision from `next` on, below which the watch has no event; at most the one after the store's. It is `next` itself if the watch
+ * has more than about `keysMax` keys, and if a compaction or a gap may end it.
+ */
+export function nextEventRevision(store: MvccStore, watch: Watch, next: Revision, keysMax: number): Revision {
+  const { revision } = store;
+  if (next > revision || store.watchableFrom(next) !== next || store.gaps.isBetween(next - 1, revision))
+    return next;
+  return Math.min(store.index.firstChangeFrom(watchedInterval(watch), next, keysMax), revision + 1);
+}

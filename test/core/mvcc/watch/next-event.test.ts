@@ -1,0 +1,53 @@
+/** If this fails, a watch of a few keys reads the history of all others, or skips one of its own events. */
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { del, put } from "../../../support/fakes/mvcc.js";
+import { changeLimits, restoreLimits } from "../../../support/vitest/changed-limits.js";
+import { WatchBench } from "./fixture.js";
+
+beforeEach(() => void changeLimits({ sliceKeysMax: 2, watchNearRevisions: 2 }));
+afterEach(restoreLimits);
+
+/** Forty changes of "a/1" and "a/2", which outgrow their page, each after 20 of other keys. Returns their events. */
+function writeSparsely({ store }: WatchBench): string[] {
+  return Array.from({ length: 40 }, (_, round) => {
+    for (let other = 0; other < 20; other++) store.put(put(`b/${other}`, "v"));
+    if (round % 10 === 9) return `-a/1@${store.deleteRange(del("a/1")).revision}`;
+    const key = round % 10 === 4 ? "a/2" : "a/1";
+    return `${key}@${store.put(put(key, "v")).revision}`;
+  });
+}
+
+const revisionOf = (event: string): number => Number(event.split("@")[1]);
+
+test.each([
+  { key: "a/1", rangeEnd: "" },
+  { key: "a/", rangeEnd: "a0" },
+])(
+  "a watch of $key reads at most one slice for each of its events, from any revision",
+  ({ key, rangeEnd }) => {
+    const bench = new WatchBench();
+    const events = writeSparsely(bench).filter((event) => event.includes(key));
+    bench.settle();
+    const walks = vi.spyOn(bench.log, "walk");
+    for (const startRevision of events.map(revisionOf).flatMap((at) => [at - 1, at, at + 1])) {
+      walks.mockClear();
+      const client = bench.client();
+      const id = client.create(key, { rangeEnd, startRevision });
+      bench.settle();
+      const expected = events.filter((event) => revisionOf(event) >= startRevision);
+      expect(client.eventsOf(id)).toEqual(expected);
+      expect(walks.mock.calls.length).toBeLessThanOrEqual(expected.length);
+    }
+  },
+);
+
+test("a watch from a compacted revision ends, although none of its events is compacted", () => {
+  const bench = new WatchBench();
+  writeSparsely(bench);
+  bench.settle();
+  bench.compact(10);
+  const client = bench.client();
+  const id = client.create("a/1", { startRevision: 5 });
+  bench.settle();
+  expect(client.answersOf(id).at(-1)).toMatchObject({ canceled: true, compactRevision: 10 });
+});
