@@ -264,21 +264,30 @@ export class KeyIndex implements KeySource {
   }
 
   /**
-   * Returns the first revision from `fromMain` on that wrote or deleted a key of the interval; Infinity if there is none. Returns `fromMain`
-   * if the interval has more than `examinedMax` keys and a leaf. `fromMain` must not be below the compacted revision.
+   * Returns the first revision from `fromMain` on that wrote or deleted a key of the interval; Infinity if there is none. It gives up, and
+   * returns `fromMain`, if the interval has more than `keysMax` keys, or more than `changedMax` of them have changed. `fromMain` must not be
+   * below the compacted revision.
    */
-  firstChangeFrom({ start, end }: KeyInterval, fromMain: Revision, examinedMax: number): Revision {
+  firstChangeFrom(
+    { start, end }: KeyInterval,
+    fromMain: Revision,
+    keysMax: number,
+    changedMax: number,
+  ): Revision {
     let first = Number.POSITIVE_INFINITY;
+    let [keys, changed] = [0, 0];
     this.tree.seek(start);
-    let { leaf, slot } = this.tree;
-    for (let examined = 0; examined < examinedMax; examined += Math.max(leaf.page.size, 1)) {
+    for (let { leaf, slot } = this.tree; ; leaf = leaf.next, slot = 0) {
       const stop = leaf.page.lowerBound(end);
-      for (; slot < stop; slot++) first = Math.min(first, leaf.firstChangeFrom(slot, fromMain));
-      if (first === fromMain || stop < leaf.page.size || leaf.next === undefined) return first;
-      leaf = leaf.next;
-      slot = 0;
+      keys += Math.max(stop - slot, 1);
+      if (keys > keysMax) return fromMain;
+      for (; slot < stop; slot++) {
+        if (leaf.newest(slot).main < fromMain) continue;
+        if (++changed > changedMax) return fromMain;
+        first = Math.min(first, leaf.firstChangeFrom(slot, fromMain));
+      }
+      if (stop < leaf.page.size || leaf.next === undefined) return first;
     }
-    return fromMain;
   }
 
   /** Returns the existing key that has `rank` existing keys before it. `rank` must be below `live`. */

@@ -13,7 +13,7 @@
  * A step sends a bounded number of answers. The other watches of its slices are postponed: they keep their events, and the next
  * steps serve them before any new slice is read. So the cost of one write grows linearly with the watches that get it.
  *
- * After each answer, a watch whose keys share a leaf of the key index skips to its next event. A wider search would cost more than the answer.
+ * After each answer of the sweep, a watch of few keys skips to its next event (next-event.ts). A wider search would cost more than the answer.
  *
  * A slice is read when its revisions, and the pairs before them that watches want, are in memory (slice-fetcher.ts). Until then the
  * other slice continues.
@@ -192,7 +192,10 @@ export class CatchUp {
     const events = batch.eventsFor(watch.next, watch.options & eventOptionsMask);
     if (events !== undefined) watch.stream.sendEvents(watch, events, to);
     // A failed send ends the stream.
-    if (watch.state === "catchUp") this.advance(watch, nextEventRevision(store, watch, to + 1, 1) - 1, store);
+    if (watch.state !== "catchUp") return;
+    const isFar = store.revision - to > limits.watchNearRevisions;
+    const next = isFar ? nextEventRevision(store, watch, to + 1, limits.watchSkippingKeysMax) : to + 1;
+    this.advance(watch, next - 1, store);
   }
 
   /** The watch has received everything up to `to`. */

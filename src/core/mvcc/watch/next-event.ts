@@ -3,16 +3,23 @@
  * the history of all the others. Most watches that clients resume after a restart have missed nothing, and are live at once.
  */
 import type { Revision } from "../../../base/brand.js";
+import { limits } from "../../../base/limits.js";
 import type { MvccStore } from "../store.js";
 import { type Watch, watchedInterval } from "./watch.js";
 
 /**
  * Returns a revision from `next` on, below which the watch has no event; at most the one after the store's. It is `next` itself if the watch
- * has more than about `keysMax` keys, and if a compaction or a gap may end it.
+ * has more than `keysMax` keys or many changed ones, and if a compaction or a gap may end it.
  */
 export function nextEventRevision(store: MvccStore, watch: Watch, next: Revision, keysMax: number): Revision {
   const { revision } = store;
   if (next > revision || store.watchableFrom(next) !== next || store.gaps.isBetween(next - 1, revision))
     return next;
-  return Math.min(store.index.firstChangeFrom(watchedInterval(watch), next, keysMax), revision + 1);
+  const first = store.index.firstChangeFrom(
+    watchedInterval(watch),
+    next,
+    keysMax,
+    limits.watchSkippingKeysMax,
+  );
+  return Math.min(first, revision + 1);
 }

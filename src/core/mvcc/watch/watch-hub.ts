@@ -146,7 +146,7 @@ export class WatchHub implements StreamHub {
 
   begin(watch: Watch): void {
     const { store, readable } = this.current();
-    if (readable) watch.next = nextEventRevision(store, watch, watch.next, limits.watchIndexedKeysMax);
+    if (readable) watch.next = nextEventRevision(store, watch, watch.next, limits.watchUnchangedKeysMax);
     this.move(watch, watch.next > store.revision ? "live" : "catchUp");
   }
 

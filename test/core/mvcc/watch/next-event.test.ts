@@ -1,11 +1,14 @@
 /** If this fails, a watch of a few keys reads the history of all others, or skips one of its own events. */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { limits } from "../../../../src/base/limits.js";
+import { KeyLeaf } from "../../../../src/core/mvcc/key-index/key-leaf.js";
 import { del, put } from "../../../support/fakes/mvcc.js";
 import { changeLimits, restoreLimits } from "../../../support/vitest/changed-limits.js";
 import { WatchBench } from "./fixture.js";
 
 beforeEach(() => void changeLimits({ sliceKeysMax: 2, watchNearRevisions: 2 }));
 afterEach(restoreLimits);
+afterEach(() => void vi.restoreAllMocks());
 
 /** Forty changes of "a/1" and "a/2", which outgrow their page, each after 20 of other keys. Returns their events. */
 function writeSparsely({ store }: WatchBench): string[] {
@@ -50,4 +53,31 @@ test("a watch from a compacted revision ends, although none of its events is com
   const id = client.create("a/1", { startRevision: 5 });
   bench.settle();
   expect(client.answersOf(id).at(-1)).toMatchObject({ canceled: true, compactRevision: 10 });
+});
+
+test("a watch that has seen a lost revision ends, although its key has not changed since", () => {
+  const bench = new WatchBench();
+  writeSparsely(bench);
+  bench.store.leaveOut([{ last: 5, next: 10 }]);
+  bench.settle();
+  const client = bench.client();
+  const id = client.create("c", { startRevision: 8 });
+  bench.settle();
+  expect(client.answersOf(id).at(-1)).toMatchObject({ canceled: true, compactRevision: 10 });
+});
+
+test("each key skips, wherever its leaf ends, and a watch of many changed keys searches only a few", () => {
+  const bench = new WatchBench();
+  const keys = Array.from({ length: 500 }, (_, number) => `k${1000 + number}`);
+  for (const key of [...keys, "x", "y", "z", "z"]) bench.store.put(put(key, "v"));
+  bench.settle();
+  const walks = vi.spyOn(bench.log, "walk");
+  for (const key of keys) {
+    bench.client().create(key, { startRevision: 1 });
+    bench.settle();
+  }
+  expect(walks).toHaveBeenCalledTimes(keys.length);
+  const searches = vi.spyOn(KeyLeaf.prototype, "firstChangeFrom");
+  bench.client().create("k", { rangeEnd: "l", startRevision: 1 });
+  expect(searches).toHaveBeenCalledTimes(limits.watchSkippingKeysMax);
 });
