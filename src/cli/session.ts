@@ -235,12 +235,17 @@ const patienceMs = 2_000;
 
 /**
  * A command without a deadline waits for a member as long as it takes. This says on standard error why there is none. Resolves
- * after the report, or without one when `over` is aborted or a member answers.
+ * after the report, or without one when `over` is aborted or a member answers. Most commands end within `afterMs`, and so make no call.
  */
-export async function reportSilence(session: Session, host: CliHost, over: AbortSignal): Promise<void> {
+export async function reportSilence(
+  session: Session,
+  host: CliHost,
+  over: AbortSignal,
+  afterMs = patienceMs,
+): Promise<void> {
   try {
     // The timer does not keep the process alive after the command.
-    await pause(patienceMs, over, false);
+    if (afterMs > 0) await pause(afterMs, over, false);
     if (over.aborted) return;
     await session.client().maintenance.status({ timeoutMs: patienceMs, signal: over });
   } catch (error) {

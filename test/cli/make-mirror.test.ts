@@ -87,3 +87,12 @@ test("two wishes for the prefix are refused", async () => {
     error: expect.stringContaining("cannot be set at the same time"),
   });
 });
+
+test.each([
+  ["source", () => ["--endpoints=127.0.0.1:1", servers[1]!.endpoint]],
+  ["destination", () => [`--endpoints=${servers[0]!.endpoint}`, "127.0.0.1:1"]],
+])("it says why it waits for the %s", async (_, sides) => {
+  await using command = new TestProcess(join(repositoryRoot, "bin/etcdctl"), ["make-mirror", ...sides()]);
+  const line = await command.stderr.waitFor("a report", (text) => text.startsWith("Waiting for a member"));
+  expect(line).toContain("nothing listens at 127.0.0.1:1");
+});

@@ -48,17 +48,16 @@ changes every 30 seconds. Leases are not copied.`,
     secretFlag("dest-user", "name[:password] for the destination (prompts for a missing password)"),
     secretFlag("dest-password", "password of --dest-user"),
   ],
-  hasNoDeadline: true,
   messageBytes,
   async run({ flags, host, positional, session }) {
     const destination = onlyArgument(positional, "make-mirror takes one destination argument");
     const rename = renaming(flags);
     const opsMax = flags.number("max-txn-ops");
     if (opsMax < 1) throw badArguments("--max-txn-ops must be at least 1");
-    const source = (await session()).client();
+    const source = await session();
     const other = await openSession(destinationFlags(flags, destination), { ...host, environment: {} });
     const progress = new Progress(host, String);
-    const mirror = new Mirror(source, other.client(), {
+    const mirror = new Mirror(source.client(), other.client(), {
       prefix: argumentBytes(flags.text("prefix")),
       rename,
       opsMax,
@@ -71,7 +70,8 @@ changes every 30 seconds. Leases are not copied.`,
     const over = new AbortController();
     try {
       await other.logIn();
-      void reportSilence(other, host, over.signal);
+      // On a thin link, a later call would wait behind the keys, and look unanswered.
+      for (const side of [source, other]) void reportSilence(side, host, over.signal, 0);
       await mirror.run(flags.int("rev"));
     } finally {
       clearInterval(report);
