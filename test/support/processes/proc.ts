@@ -47,8 +47,9 @@ export function cpuSeconds(pid: number): number {
 export function threadsCpuSeconds(pid: number): number {
   const threads = readdirSync(`/proc/${pid}/task`);
   const nanos = threads.map((thread) => {
-    // The first field is the time on a core.
-    const [used] = readFileSync(`/proc/${pid}/task/${thread}/schedstat`, "latin1").split(" ");
+    // The first field is the time on a core. With any encoding but this one, Node.js allocates 64 KiB for each file. For the hundreds of
+    // threads of a cluster, this process would then collect its whole heap on all cores, just when that cluster is measured.
+    const [used] = readFileSync(`/proc/${pid}/task/${thread}/schedstat`, "utf8").split(" ");
     return Number(used);
   });
   return nanos.reduce((sum, one) => sum + one, 0) / 1e9;
