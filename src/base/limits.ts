@@ -309,8 +309,6 @@ export const limits = {
   watchNearRevisions: 1_000,
   /** A new watch of at most so many keys asks the key index whether it has missed events: 20 µs. Others read the history. */
   watchUnchangedKeysMax: 4_096,
-  /** A watch skips to its next event if at most so many of its keys have changed. The search takes up to 0.3 µs for each. */
-  watchSkippingKeysMax: 16,
   /** Shortest interval of timed progress notifications, in ms; etcd's minWatchProgressInterval. */
   watchProgressMsMin: 100,
   /** A compaction waits this long for answers that are being sent from the revisions that it frees. Then they fail. */

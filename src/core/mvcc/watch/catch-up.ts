@@ -30,7 +30,7 @@ import type { MvccStore } from "../store.js";
 import type { EventBatch } from "./event-batch.js";
 import { readSlice, type WatchSource } from "./history-slice.js";
 import type { LongBatch } from "./long-events.js";
-import { nextEventRevision } from "./next-event.js";
+import { nextEventRevision, skippingKeysMax } from "./next-event.js";
 import { SliceFetcher } from "./slice-fetcher.js";
 import type { Watch } from "./watch.js";
 import { WatchIndex } from "./watch-index.js";
@@ -194,7 +194,7 @@ export class CatchUp {
     // A failed send ends the stream.
     if (watch.state !== "catchUp") return;
     const isFar = store.revision - to > limits.watchNearRevisions;
-    const next = isFar ? nextEventRevision(store, watch, to + 1, limits.watchSkippingKeysMax) : to + 1;
+    const next = isFar ? nextEventRevision(store, watch, to + 1, skippingKeysMax) : to + 1;
     this.advance(watch, next - 1, store);
   }
 

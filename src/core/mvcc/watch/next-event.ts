@@ -3,9 +3,11 @@
  * the history of all the others. Most watches that clients resume after a restart have missed nothing, and are live at once.
  */
 import type { Revision } from "../../../base/brand.js";
-import { limits } from "../../../base/limits.js";
 import type { MvccStore } from "../store.js";
 import { type Watch, watchedInterval } from "./watch.js";
+
+/** A watch skips to its next event if at most so many of its keys have changed. The search takes up to 0.3 µs for each. */
+export const skippingKeysMax = 16;
 
 /**
  * Returns a revision from `next` on, below which the watch has no event; at most the one after the store's. It is `next` itself if the watch
@@ -15,11 +17,6 @@ export function nextEventRevision(store: MvccStore, watch: Watch, next: Revision
   const { revision } = store;
   if (next > revision || store.watchableFrom(next) !== next || store.gaps.isBetween(next - 1, revision))
     return next;
-  const first = store.index.firstChangeFrom(
-    watchedInterval(watch),
-    next,
-    keysMax,
-    limits.watchSkippingKeysMax,
-  );
+  const first = store.index.firstChangeFrom(watchedInterval(watch), next, keysMax, skippingKeysMax);
   return Math.min(first, revision + 1);
 }

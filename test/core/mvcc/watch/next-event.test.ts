@@ -1,7 +1,7 @@
 /** If this fails, a watch of a few keys reads the history of all others, or skips one of its own events. */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { limits } from "../../../../src/base/limits.js";
 import { KeyLeaf } from "../../../../src/core/mvcc/key-index/key-leaf.js";
+import { skippingKeysMax } from "../../../../src/core/mvcc/watch/next-event.js";
 import { del, put } from "../../../support/fakes/mvcc.js";
 import { changeLimits, restoreLimits } from "../../../support/vitest/changed-limits.js";
 import { WatchBench } from "./fixture.js";
@@ -79,5 +79,5 @@ test("each key skips, wherever its leaf ends, and a watch of many changed keys s
   expect(walks).toHaveBeenCalledTimes(keys.length);
   const searches = vi.spyOn(KeyLeaf.prototype, "firstChangeFrom");
   bench.client().create("k", { rangeEnd: "l", startRevision: 1 });
-  expect(searches).toHaveBeenCalledTimes(limits.watchSkippingKeysMax);
+  expect(searches).toHaveBeenCalledTimes(skippingKeysMax);
 });
