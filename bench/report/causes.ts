@@ -1,6 +1,8 @@
 const wakeUps = "Each commit wakes each member several times, and finds its code cold in the CPU's caches.";
 const newCode =
-  "V8 is still compiling this code on a new member, which takes a quarter to a half of its CPU time.";
+  "V8 is still compiling this code on a new member, which takes a fifth to a half of its CPU time.";
+const oneSync =
+  "Both servers wait for a sync after each write, and V8 is still compiling this code on a new member.";
 const handshake =
   "A bare Node.js server is slower too, and each connection checks that the certificate files are current.";
 
@@ -11,8 +13,21 @@ export const causes: Readonly<Record<string, string>> = {
   "commit-tls-3m": wakeUps,
   "commit-kubernetes-p50": wakeUps,
   "commit-kubernetes-cpu": wakeUps,
+  "commit-kubernetes-p99": wakeUps,
   "go-put-3m": wakeUps,
   "go-lock-3m": "A lock is three commits in a row, and each wakes each member several times.",
+  "go-put": oneSync,
+  "go-watch": oneSync,
+  "client-put": oneSync,
+  "client-watch": oneSync,
+  "client-update": oneSync,
+  "json-put": oneSync,
+  "go-put-large": "New pages for the values and for the files take a fifth of the CPU time.",
+  "go-hash-small":
+    "Each hash first writes the newest revisions to LevelDB, and reads all back. etcd reads a mapped file.",
+  "go-keep-alive": newCode,
+  "go-replay-txns": newCode,
+  "go-txn": newCode,
   "go-txn-3m": newCode,
   "go-stm-3m": newCode,
   "go-first-list": newCode,
@@ -20,8 +35,7 @@ export const causes: Readonly<Record<string, string>> = {
   "client-queue": newCode,
   "go-handshake": handshake,
   "go-connect": handshake,
-  "cli-history-small":
-    "It searches the whole history for the key's earlier lives; the Go program follows only the last.",
+  "cli-status-3m": "The start of Node.js alone takes as long as etcdctl's whole run.",
   "cli-import-large":
     "It checks the whole file first, and each put has a condition; the Go program only writes.",
   "cli-undo-large":
