@@ -66,6 +66,27 @@ test("a watch that has seen a lost revision ends, although its key has not chang
   expect(client.answersOf(id).at(-1)).toMatchObject({ canceled: true, compactRevision: 10 });
 });
 
+test("a watch from before a failover skips across the gap, and gets the events of both timelines", () => {
+  const bench = new WatchBench();
+  const { store } = bench;
+  const before = writeSparsely(bench);
+  const gap = { last: store.revision, next: store.revision + 1_000_000 };
+  store.leaveOut([gap]);
+  store.raise(gap.next);
+  const events = [...before, ...writeSparsely(bench)].filter((event) => event.includes("a/1"));
+  bench.settle();
+  const walks = vi.spyOn(bench.log, "walk");
+  for (const startRevision of [1, gap.last, gap.last + 1, gap.next]) {
+    walks.mockClear();
+    const client = bench.client();
+    const id = client.create("a/1", { startRevision });
+    bench.settle();
+    const expected = events.filter((event) => revisionOf(event) >= startRevision);
+    expect(client.eventsOf(id)).toEqual(expected);
+    expect(walks.mock.calls.length).toBeLessThanOrEqual(expected.length);
+  }
+});
+
 test("each key skips, wherever its leaf ends, and a watch of many changed keys searches only a few", () => {
   const bench = new WatchBench();
   const keys = Array.from({ length: 500 }, (_, number) => `k${1000 + number}`);
