@@ -84,6 +84,17 @@ test("verify prints the hash that it has compared", async () => {
   expect(JSON.parse(out)).toMatchObject({ revision: 4, hashRevision: 3, hash: recorded.hash });
 });
 
+test("verify finds the hash of an idle cluster whose segment was replaced for a new label", async () => {
+  await member.snapshot();
+  member.archiver.record(await member.hashKeys());
+  await member.rest();
+  const { label } = member;
+  await member.archiver.relabel({ ...label, origin: { ...label.origin!, dataIds: [member.id, "0123"] } });
+  put();
+  const { out, error } = await backup("verify", directory.path, "-w", "json", "--max-age=0");
+  expect(out, error).toContain('"hashRevision":3');
+});
+
 test("verify fails for old backups, but not for an idle cluster", async () => {
   member.archiver.record(await member.hashKeys());
   put();
