@@ -53,7 +53,7 @@ export class UndoPlan extends Tally implements WritePlan {
   private readonly deletions: SpooledList<Change>;
   /** The keys that the revisions have deleted. */
   private readonly deleted = new Tally();
-  /** The deletions up to this revision are known. */
+  /** The changes up to this revision are known. */
   private checkedRevision: bigint;
 
   constructor(
@@ -85,12 +85,10 @@ export class UndoPlan extends Tally implements WritePlan {
   }
 
   async *changes(): AsyncGenerator<Change, void, undefined> {
-    const deletedSince = await this.deletedSincePlan();
-    for await (const change of this.puts) {
-      const revision = deletedSince.get(change.key);
-      // No key exists with the revision of its deletion, so this condition fails.
-      yield revision === undefined ? change : { ...change, revision };
-    }
+    const changedSince = await this.changedSincePlan();
+    // No key has the revision of an empty store, so this condition fails.
+    for await (const change of this.puts)
+      yield changedSince.has(change.key) ? { ...change, revision: 1n } : change;
     yield* this.deletions;
   }
 
@@ -139,13 +137,12 @@ export class UndoPlan extends Tally implements WritePlan {
         if (after === undefined) await this.steps.add({ key: bytesToLatin1(key) });
   }
 
-  /** The revisions of the deletions since the plan, by key. Compacted ones are skipped: this plan may have the last copy of the old values. */
-  private async deletedSincePlan(): Promise<ReadonlyMap<string, bigint>> {
-    const found = new Map<string, bigint>();
+  /** The keys that were written or deleted since the plan. Compacted changes are skipped: this plan may have the last copy of the old values. */
+  private async changedSincePlan(): Promise<ReadonlySet<string>> {
+    const found = new Set<string>();
     if (this.counts.create === 0) return found;
     const { last, changes: later } = await this.changesAfter(this.parts.history.source.last);
-    for await (const { revision, changes } of later)
-      for (const { key, after } of changes) if (after === undefined) found.set(bytesToLatin1(key), revision);
+    for await (const { changes } of later) for (const { key } of changes) found.add(bytesToLatin1(key));
     this.checkedRevision = last;
     return found;
   }

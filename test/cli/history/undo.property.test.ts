@@ -173,7 +173,7 @@ test.each([
   ],
   [
     "deletions during the question are not read",
-    () => replaceMethod(UndoPlan.prototype, "deletedSincePlan", () => async () => new Map()),
+    () => replaceMethod(UndoPlan.prototype, "changedSincePlan", () => async () => new Set()),
   ],
 ])("the property finds the mistake that %s", async (_mistake, plant) => {
   onTestFinished(plant());
