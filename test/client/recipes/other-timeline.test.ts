@@ -1,6 +1,7 @@
 /** The store comes back with older data, and then has more revisions than before. Two programs must not hold one lock unnoticed. */
 import { once } from "node:events";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { GrpcCode, unsentError } from "../../../src/client/errors.js";
 import { put, type QuorateClient } from "../../../src/client/index.js";
 import { clientLimits } from "../../../src/client/limits.js";
 import {
@@ -119,27 +120,101 @@ test.each([
   },
 );
 
-test("a worker whose completion a restore has lost does the job again", async () => {
+/** No new watch of the client begins until the returned function is called, as if its pause between two attempts were long. */
+function delayWatches(client: QuorateClient): () => void {
+  const watch = vi.spyOn(client.watches, "watchOneServer").mockImplementation(() => {
+    throw unsentError(GrpcCode.Unavailable, "not yet");
+  });
+  return () => watch.mockRestore();
+}
+
+test.each([
+  ["may have seen it", false, false],
+  ["has not seen it", true, false],
+  ["has not seen it, and the store has more revisions than before", true, true],
+])(
+  "a worker whose completion a restore has lost does the job again, if its watch %s",
+  async (_, isLate, isOvertaken) => {
+    const { far, near, proxy, save, restore } = await startRestorableServer();
+    const queue = new WorkQueue(far, "q");
+    const mayComplete = Promise.withResolvers<void>();
+    let [starts, completions] = [0, 0];
+    await queue.add("job");
+    await using _worker = queue.work(
+      async (job, { complete }) => {
+        starts++;
+        await mayComplete.promise;
+        await complete(put("done", job));
+        completions++;
+      },
+      { ttlSeconds, onError: () => {} },
+    );
+    await expect.poll(() => starts).toBe(1);
+    const resumeWatches = isLate ? delayWatches(far) : undefined;
+    await save();
+    mayComplete.resolve();
+    await expect.poll(() => completions).toBe(1);
+    await restore();
+    if (isOvertaken) await overtake(near());
+    resumeWatches?.();
+    proxy.resume();
+    await expect.poll(() => completions).toBe(2);
+    expect((await near().kv.get("done")).kvs).toMatchObject([{ version: 1n }]);
+  },
+);
+
+test("a worker whose watch is late keeps its claim when the store only restarts", async () => {
+  const { far, save } = await startRestorableServer();
+  const queue = new WorkQueue(far, "q");
+  const errors: Error[] = [];
+  const mayComplete = Promise.withResolvers<void>();
+  const jobs: string[] = [];
+  await queue.add("first");
+  await queue.add("second");
+  await using _worker = queue.work(
+    async (job) => {
+      jobs.push(job);
+      await mayComplete.promise;
+    },
+    { ttlSeconds, onError: (error) => errors.push(error) },
+  );
+  await expect.poll(() => jobs).toEqual(["first"]);
+  const resumeWatches = delayWatches(far);
+  await save();
+  mayComplete.resolve();
+  await expect.poll(async () => (await far.kv.get("q/jobs/", { prefix: true })).count).toBe(1n);
+  await save();
+  resumeWatches();
+  await expect.poll(() => jobs).toEqual(["first", "second"]);
+  expect(errors).toEqual([]);
+});
+
+test("a worker notices that its claim is lost, also if another worker has that claim at the same revision", async () => {
   const { far, near, proxy, save, restore } = await startRestorableServer();
   const queue = new WorkQueue(far, "q");
   const mayComplete = Promise.withResolvers<void>();
-  let [starts, completions] = [0, 0];
-  await queue.add("job");
+  const signals: AbortSignal[] = [];
+  const options = { ttlSeconds, onError: () => {} };
+  const hold = (_: string, { signal }: { signal: AbortSignal }) => {
+    signals.push(signal);
+    return once(signal, "abort");
+  };
+  await queue.add("first");
+  const claim = `q/state/claims/${await queue.add("second")}`;
   await using _worker = queue.work(
-    async (job, { complete }) => {
-      starts++;
-      await mayComplete.promise;
-      await complete(put("done", job));
-      completions++;
-    },
-    { ttlSeconds, onError: () => {} },
+    (job, context) => (job === "first" ? mayComplete.promise : hold(job, context)),
+    options,
   );
-  await expect.poll(() => starts).toBe(1);
+  await expect.poll(async () => (await far.kv.get("q/state/claims/", { prefix: true })).count).toBe(1n);
   await save();
   mayComplete.resolve();
-  await expect.poll(() => completions).toBe(1);
+  await expect.poll(() => signals).toHaveLength(1);
+  const { modRevision } = (await far.kv.get(claim)).kvs[0]!;
+
   await restore();
+  await using _other = new WorkQueue(near(), "q").work(hold, options);
+  await expect.poll(() => signals).toHaveLength(2);
+  expect((await near().kv.get(claim)).kvs).toMatchObject([{ modRevision }]);
   proxy.resume();
-  await expect.poll(() => completions).toBe(2);
-  expect((await near().kv.get("done")).kvs).toMatchObject([{ version: 1n }]);
+  await expect.poll(() => signals.map(({ aborted }) => aborted)).toEqual([true, false]);
 });

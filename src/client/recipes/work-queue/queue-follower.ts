@@ -3,6 +3,7 @@ import { onAbort } from "../../../base/async/on-abort.js";
 import { setTimeout } from "../../../base/timers.js";
 import { lossController } from "../../loss.js";
 import { entryLost, sessionLost } from "../recipe-error.js";
+import { untilDone } from "../retries.js";
 import type { Session } from "../session.js";
 import type { QueueListener, QueueWatch } from "./queue-watch.js";
 
@@ -24,14 +25,22 @@ export class QueueFollower implements QueueListener {
   private own: OwnKey | undefined;
   /** False from the choice of a job until the next change. If the claim fails, such a change is on its way. */
   private hasNews = true;
+  /** True from a change of the server until a read has found the worker's key. */
+  private mayBeRestored = false;
   private wake: () => void = () => {};
 
   constructor(
-    session: Session,
+    private readonly session: Session,
     private readonly watch: QueueWatch,
   ) {
     this.losing = lossController(() => session.lost.aborted);
     onAbort(session.lost, () => this.losing.abort(sessionLost(session.lost.reason)));
+    session.onOtherServer(() => {
+      this.mayBeRestored = true;
+      this.readOwn();
+      // The change that made a claim fail may be lost.
+      this.changed();
+    });
     watch.add(this);
   }
 
@@ -47,7 +56,8 @@ export class QueueFollower implements QueueListener {
   /** Sets the key that the worker relies on. */
   expect(own: OwnKey | undefined): void {
     this.own = own;
-    this.checkOwn(false);
+    this.checkOwn();
+    if (this.mayBeRestored) this.readOwn();
   }
 
   /** Waits until the worker with this idle key should claim a job, and returns its id. Returns undefined when `over` is aborted. */
@@ -71,9 +81,9 @@ export class QueueFollower implements QueueListener {
     return undefined;
   }
 
-  changed(isReadAgain: boolean): void {
+  changed(): void {
     this.hasNews = true;
-    this.checkOwn(isReadAgain);
+    this.checkOwn();
     this.wake();
   }
 
@@ -81,12 +91,22 @@ export class QueueFollower implements QueueListener {
     this.losing.abort(error);
   }
 
-  /** `isReadAgain`: the state may be that of a restored store, which never reaches the revision of the key. */
-  private checkOwn(isReadAgain: boolean): void {
+  private checkOwn(): void {
     const { own } = this;
     const { state } = this.watch;
-    if (own === undefined || (state.revision < own.revision && !isReadAgain)) return;
+    if (own === undefined || state.revision < own.revision) return;
     if (state.revisionOf(own.key) !== own.revision) this.losing.abort(entryLost());
+  }
+
+  /** No watch shows that a restore has lost the write of the key, if it had not yet shown that write. */
+  private readOwn(): void {
+    const { own, session, lost: signal } = this;
+    if (own === undefined) return;
+    untilDone(signal, async () => {
+      const [kv] = (await session.client.kv.get(own.key, { signal })).kvs;
+      if (kv?.modRevision === own.revision && kv.lease === session.lease) this.mayBeRestored = false;
+      else if (this.own === own) this.losing.abort(entryLost());
+    }).catch((error: unknown) => this.failed(error));
   }
 
   private async change(waitMs: number, over: AbortSignal): Promise<void> {

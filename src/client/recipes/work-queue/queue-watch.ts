@@ -5,8 +5,7 @@ import type { JobKeys } from "./job-keys.js";
 import { QueueState } from "./queue-state.js";
 
 export interface QueueListener {
-  /** `isReadAgain`: the state was replaced, after a compaction or a restore. */
-  changed(isReadAgain: boolean): void;
+  changed(): void;
   failed(error: unknown): void;
 }
 
@@ -41,9 +40,8 @@ export class QueueWatch {
 
   private async run(client: QuorateClient, keys: JobKeys): Promise<void> {
     for await (const update of follow(client, keys.state, { prefix: true, signal: this.ending.signal })) {
-      const isReadAgain = update.kind === "state" && this.state.revision > 0n;
       this.state.apply(update);
-      for (const listener of this.listeners) listener.changed(isReadAgain);
+      for (const listener of this.listeners) listener.changed();
     }
   }
 }
