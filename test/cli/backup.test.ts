@@ -1,6 +1,6 @@
 /** If these fail, an operator trusts backups that do not restore. */
 import "../support/vitest/own-modules.js";
-import { readdir, rm } from "node:fs/promises";
+import { appendFile, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
@@ -39,12 +39,16 @@ async function backup(...args: string[]) {
   return { ...outcome, out: outcome.out.toString() };
 }
 
+async function continueLog(): Promise<void> {
+  const end = await endOfLog(await member.archive.backups(member.nowMs), member.archive);
+  await member.archiver.begin(end!.backup, end!.last, member.label);
+}
+
 /** Archives revisions 4 and 5 in a segment each, and loses the first. */
 async function loseSegment(): Promise<void> {
   for (let segments = 0; segments < 2; segments++) {
     await member.restart();
-    const end = await endOfLog(await member.archive.backups(member.nowMs), member.archive);
-    await member.archiver.begin(end!.backup, end!.last, member.label);
+    await continueLog();
     put();
   }
   const names = (await readdir(directory.path)).filter((name) => name.endsWith(".log"));
@@ -84,16 +88,32 @@ test("verify prints the hash that it has compared", async () => {
   expect(JSON.parse(out)).toMatchObject({ revision: 4, hashRevision: 3, hash: recorded.hash });
 });
 
-test("verify finds the hash of an idle cluster whose segment was replaced for a new label", async () => {
-  await member.snapshot();
-  member.archiver.record(await member.hashKeys());
-  await member.rest();
+async function relabel(): Promise<void> {
   const { label } = member;
   await member.archiver.relabel({ ...label, origin: { ...label.origin!, dataIds: [member.id, "0123"] } });
-  put();
-  const { out, error } = await backup("verify", directory.path, "-w", "json", "--max-age=0");
-  expect(out, error).toContain('"hashRevision":3');
-});
+}
+
+async function restartAfterCrash(): Promise<void> {
+  await member.restart();
+  const { path } = (await member.archive.backups(member.nowMs)).at(-1)!.segments.at(-1)!;
+  await appendFile(path, "torn");
+  await continueLog();
+}
+
+test.each([relabel, restartAfterCrash])(
+  "verify finds the hash and the time of an idle cluster whose segment was replaced: %o",
+  async (replace) => {
+    await member.snapshot();
+    member.archiver.record(await member.hashKeys());
+    await member.rest();
+    const time = new Date(member.nowMs).toISOString();
+    await replace();
+    const { out, error } = await backup("verify", directory.path, "-w", "json", "--max-age=0");
+    expect(out, error).toContain('"hashRevision":3');
+    expect(out).toContain(time);
+    expect(member.failures).toEqual([]);
+  },
+);
 
 test("verify fails for old backups, but not for an idle cluster", async () => {
   member.archiver.record(await member.hashKeys());

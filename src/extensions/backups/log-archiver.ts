@@ -55,13 +55,6 @@ interface Position {
   output?: LogWriter;
 }
 
-/** A hash, and the backup and the applied index at the time when it was recorded. */
-interface RecordedHash {
-  readonly hash: HashResult;
-  readonly backup: string | undefined;
-  readonly index: Index;
-}
-
 const tickMs = 100;
 /** Longest delay of a compaction of the Raft log. */
 const compactionDelayMsMax = 5_000;
@@ -79,7 +72,6 @@ export class LogArchiver {
   private noted: TimePoint;
   /** The hash to store with the next time point. */
   private hash: HashResult | undefined;
-  private lastRecorded: RecordedHash | undefined;
   readonly quorum: QuorumChecks;
   readonly lagCause: LagCause;
   /** A compaction that waits. */
@@ -128,7 +120,6 @@ export class LogArchiver {
   /** Adds a hash of the keys to the log. Call it before the store is compacted again. */
   record(hash: HashResult): void {
     this.hash = hash;
-    this.lastRecorded = { hash, backup: this.backup, index: this.deps.log.applied };
   }
 
   /**
@@ -311,9 +302,6 @@ export class LogArchiver {
   private async open(backup: string, last: EntryId, label: SegmentLabel): Promise<void> {
     const { log, writer } = this.deps;
     await this.position?.output?.close();
-    // A file is named after its first entry, so the new one replaces one without entries, which may have the only hash.
-    const { lastRecorded } = this;
-    if (lastRecorded?.backup === backup && lastRecorded.index === last.index) this.hash ??= lastRecorded.hash;
     const position: Position = { backup, last, label, writtenMs: Number.NEGATIVE_INFINITY };
     this.position = position;
     const head = { clusterId: log.clusterId, previous: last, ...label };

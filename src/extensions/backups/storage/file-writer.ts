@@ -9,7 +9,8 @@ import type { Archive } from "./archive.js";
 import type { ArchiveWriter, LogChunk, LogWriter, WriteCost, WriteSchedule } from "./archive-writer.js";
 import type { BackupDisk, GrowingFile } from "./backup-disk.js";
 import { backupName, segmentName, snapshotEnding } from "./backup-files.js";
-import { type EntryId, encodeSegmentStart } from "./segment-format.js";
+import { type EntryId, encodeBatch, encodeSegmentStart, isSameEntry } from "./segment-format.js";
+import { isUnfinished, SegmentReader } from "./segment-reader.js";
 
 type Stopwatch = Pick<Clock, "monotonicMs">;
 
@@ -41,9 +42,11 @@ export function fileWriter(archive: Archive, disk: BackupDisk, clock: Stopwatch)
     },
     async openLog(backup, head, writer) {
       const create = async (previous: EntryId): Promise<GrowingFile> => {
-        const file = await disk.create(archive.pathOf(segmentName(backup, previous.index + 1, writer)));
+        const path = archive.pathOf(segmentName(backup, previous.index + 1, writer));
+        const kept = await quietBatches(disk, path, previous);
+        const file = await disk.create(path);
         try {
-          await file.writeFile(encodeSegmentStart({ ...head, previous }));
+          await file.writeFile(concatBytes([encodeSegmentStart({ ...head, previous }), ...kept]));
           return file;
         } catch (error) {
           await file.close().catch(() => {});
@@ -53,6 +56,25 @@ export function fileWriter(archive: Archive, disk: BackupDisk, clock: Stopwatch)
       return new GrowingLog(await create(head.previous), head.previous, create, clock);
     },
   };
+}
+
+/**
+ * A file is named after its first entry. So after a restart or with a new head, an idle cluster replaces its newest one. Returns the
+ * batches that the new file takes over: only they say how long nothing was written, and they may have the only hash.
+ */
+async function quietBatches(disk: BackupDisk, path: string, previous: EntryId): Promise<Uint8Array[]> {
+  const batches: Uint8Array[] = [];
+  try {
+    await using reader = await SegmentReader.open(path, await disk.open(path));
+    if (!isSameEntry(reader.head.previous, previous)) return [];
+    for await (const batch of reader.batches()) {
+      if (batch.entries.length > 0) break;
+      batches.push(encodeBatch(batch));
+    }
+  } catch (error) {
+    if (!isUnfinished(error)) throw error;
+  }
+  return batches;
 }
 
 class GrowingLog implements LogWriter {
