@@ -6,6 +6,7 @@ import { put, type QuorateClient } from "../../../src/client/index.js";
 import { clientLimits } from "../../../src/client/limits.js";
 import {
   Election,
+  type JobContext,
   Mutex,
   openSession,
   Services,
@@ -218,3 +219,34 @@ test("a worker notices that its claim is lost, also if another worker has that c
   proxy.resume();
   await expect.poll(() => signals.map(({ aborted }) => aborted)).toEqual([true, false]);
 });
+
+const completions = {
+  operations: ({ complete }: JobContext) => complete(put("done", "")),
+  "a function": ({ complete }: JobContext) => complete((tx) => tx.put("done", "")),
+};
+
+test.each(Object.entries(completions))(
+  "a completion with %s fails if a restore has made the worker idle again",
+  async (_, finish) => {
+    const { far, near, proxy, save, restore } = await startRestorableServer();
+    const queue = new WorkQueue(far, "q");
+    const claimed = Promise.withResolvers<JobContext>();
+    await using _worker = queue.work(
+      (_job, context) => {
+        claimed.resolve(context);
+        return once(context.signal, "abort");
+      },
+      { ttlSeconds, onError: () => {} },
+    );
+    await expect.poll(async () => (await far.kv.get("q/state/idle/", { prefix: true })).count).toBe(1n);
+    await save();
+    await far.kv.get("done");
+    await queue.add("job");
+    const context = await claimed.promise;
+    await restore();
+    const refused = expect(finish(context)).rejects.toThrow();
+    proxy.resume();
+    await refused;
+    expect((await near().kv.get("done")).count).toBe(0n);
+  },
+);

@@ -84,7 +84,7 @@ export class Claim {
     const attempt = async (tx: Stm): Promise<boolean> => {
       const claim = await tx.pair(this.own.key);
       const isOwn = claim?.modRevision === this.own.revision && claim.lease === lease;
-      if (!isOwn) return (await tx.pair(idleKey)) !== undefined;
+      if (!isOwn) return this.releasedAt(await tx.pair(idleKey)) !== undefined;
       refuseOperations(await update(tx));
       for (const key of this.keysOfJob()) tx.delete(key);
       tx.put(idleKey, "", { lease });
@@ -117,6 +117,11 @@ export class Claim {
     return [compare(key, "mod", "=", revision), compare(key, "lease", "=", this.context.session.lease)];
   }
 
+  /** The revision of an earlier attempt to release the claim. A restore can bring back the idle key from before the claim. */
+  private releasedAt(idle: KeyValue | undefined): bigint | undefined {
+    return idle !== undefined && idle.modRevision > this.own.revision ? idle.modRevision : undefined;
+  }
+
   /** Executes `writes` and makes the worker idle, if it still has the claim. Returns true if this attempt or an earlier one has done so. */
   private async commit(writes: readonly Operation[]): Promise<boolean> {
     const { session, keys, follower } = this.context;
@@ -127,7 +132,7 @@ export class Claim {
       .then(put(key, "", { lease: session.lease }), ...writes)
       .else(get(key))
       .commit({ signal: follower.lost });
-    const revision = answer.succeeded ? answer.header.revision : answer.results[0].kvs[0]?.modRevision;
+    const revision = answer.succeeded ? answer.header.revision : this.releasedAt(answer.results[0].kvs[0]);
     if (revision !== undefined) this.idle = { key, revision };
     return revision !== undefined;
   }
