@@ -150,6 +150,31 @@ test("a key that comes and goes just before the undo creates it is deleted again
   expect([exitCode, (await client.kv.get("raced")).count]).toEqual([7, 0n]);
 });
 
+test("a key that is written during the question, and deleted as the writes begin, is never revived", async () => {
+  await using client = server.client();
+  await client.kv.put("asked", "old");
+  const { header } = await client.kv.delete("asked");
+  async function* stdin(): AsyncGenerator<Uint8Array> {
+    await client.kv.put("asked", "new");
+    yield Buffer.from("y\n");
+  }
+  let deletedAt: bigint | undefined;
+  const restore = replaceMethod(
+    UndoPlan.prototype,
+    "changedSincePlan",
+    (usual) =>
+      async function (this: UndoPlan) {
+        const found = await usual.call(this);
+        deletedAt = (await client.kv.delete("asked")).header.revision;
+        return found;
+      },
+  );
+  onTestFinished(restore);
+  const words = ["undo", String(header.revision), `--endpoints=${server.endpoint}`];
+  const { exitCode } = await run(words, { program: "quorate", stdin: stdin(), inputIsTerminal: true });
+  expect([exitCode, (await client.kv.get("asked")).header.revision]).toEqual([7, deletedAt]);
+});
+
 test("an undo reverts exactly the keys that nobody has changed since", async () => {
   await fc.assert(fc.asyncProperty(story, play), { numRuns: runs(160) });
 });
