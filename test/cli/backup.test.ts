@@ -115,6 +115,18 @@ test.each([relabel, restartAfterCrash])(
   },
 );
 
+test("verify takes the later time of two savers of an idle cluster, whatever their ids are", async () => {
+  await member.snapshot();
+  member.archiver.record(await member.hashKeys());
+  await member.rest();
+  await member.restart();
+  member.memberId = 0n;
+  await continueLog();
+  await member.rest();
+  const { out, error } = await backup("verify", directory.path, "-w", "json", "--max-age=0");
+  expect(out, error).toContain(new Date(member.nowMs).toISOString());
+});
+
 test("verify fails for old backups, but not for an idle cluster", async () => {
   member.archiver.record(await member.hashKeys());
   put();

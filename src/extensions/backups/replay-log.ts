@@ -134,7 +134,8 @@ export class Replay {
       this.lastIndex = entry.index;
       this.timeMs = timeMs;
     }
-    this.timeMs = timeMs;
+    // Each saver of an idle cluster has a segment after the last entry, and the former one's may come last.
+    this.timeMs = entries.length > 0 ? timeMs : Math.max(timeMs, this.timeMs ?? 0);
     const reached = this.state.mvcc.revision;
     if (revision !== undefined && revision !== reached)
       throw new CannotFollow(

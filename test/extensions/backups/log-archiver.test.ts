@@ -4,7 +4,9 @@ import { expect, test } from "vitest";
 import { utf8Bytes } from "../../../src/base/bytes.js";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { endOfLog } from "../../../src/extensions/backups/log-end.js";
+import { writerOf } from "../../../src/extensions/backups/storage/open-archive.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
+import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { ArchivedMember, restored } from "../../support/fakes/archived-member.js";
 import { forEachTest, tempDirForEachTest } from "../../support/vitest/fixtures.js";
 
@@ -52,4 +54,23 @@ test("a quiet time can be restored if a quorum confirmed that nothing was writte
   await member.rest();
   await member.archiver.stop();
   expect((await restoreQuiet()).mvcc.revision).toBe(2);
+});
+
+test.each([
+  ["takes over its quiet times, but no entry and nothing after it", {}, 1],
+  ["takes over nothing if that follows another entry", { term: 9 }, 0],
+])("a segment that replaces a file %s", async (_, other, kept) => {
+  put();
+  await member.snapshot();
+  const { backup } = member.archiver;
+  const previous = member.idOf(member.applied)!;
+  await member.rest();
+  put();
+  await member.rest();
+  await member.restart();
+  const { archive, clusterId, memberId, label, nowMs } = member;
+  const head = { clusterId, previous: { ...previous, ...other }, ...label };
+  await (await writerOf(archive, nodeClock).openLog(backup!, head, memberId)).close();
+  await using reader = await archive.openSegment((await archive.backups(nowMs)).at(-1)!.segments.at(-1)!);
+  expect(await Array.fromAsync(reader.batches())).toMatchObject(Array(kept).fill({ entries: [] }));
 });
