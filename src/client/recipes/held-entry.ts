@@ -1,6 +1,7 @@
 /** An entry at the front of a queue, the way to it, and its loss. */
 
 import { eitherSignal, onAbort } from "../../base/async/on-abort.js";
+import { equalBytes } from "../../base/bytes.js";
 import { setTimeout, type Timer } from "../../base/timers.js";
 import { isStreamRetryable } from "../errors.js";
 import { type CallOptions, type Compare, compare, type ResponseHeader } from "../index.js";
@@ -165,8 +166,8 @@ export async function waitForFront(
     for (;;) {
       const { kvs, header } = await readPatiently(client, prefix, { ...ownAndNext, signal: either });
       const [own, next] = kvs;
-      // The key may be gone, and the guard has not noticed yet.
-      if (own?.createRevision !== entry.revision) throw entryLost();
+      // The key may be gone, and the guard has not noticed yet. After a restore, another key can have its revision.
+      if (own?.createRevision !== entry.revision || !equalBytes(own.key, entry.key)) throw entryLost();
       if (next === undefined) return header;
       if (guard === undefined) {
         guard = new EntryGuard(session, entry);

@@ -51,6 +51,28 @@ test("holders, waiters, observers and registered services notice that their keys
   expect(session.lost.aborted).toBe(false);
 });
 
+test("a waiter does not take the holder's key for its own, if a restore has given that the same revision", async () => {
+  const { far, near, proxy, save, restore } = await startRestorableServer();
+  const session = await openSession(far, { ttlSeconds });
+  await save();
+  await near().kv.put("job/first", "");
+  await far.kv.get("job/");
+  // The watch of its own key notices the loss later than its next read of the queue.
+  const watch = far.watches.watchOneServer.bind(far.watches);
+  const watching = vi.spyOn(far.watches, "watchOneServer").mockImplementation((key, options) => {
+    if (String(key) !== "job/first") throw unsentError(GrpcCode.Unavailable, "not yet");
+    return watch(key, options);
+  });
+  const waiter = expect(new Mutex(session, "job").lock()).rejects.toMatchObject({ reason: "session-lost" });
+  await expect.poll(() => watching.mock.calls.length).toBeGreaterThan(0);
+
+  await restore();
+  await near().kv.put("other", "");
+  await new Mutex(await openSession(near(), { ttlSeconds }), "job").lock();
+  proxy.resume();
+  await waiter;
+});
+
 const { clientReleasedLockNamesMax } = clientLimits;
 
 test.each([clientReleasedLockNamesMax, 4])(
