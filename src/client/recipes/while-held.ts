@@ -27,7 +27,7 @@ export interface LeaderOptions extends TaskOptions {
  *
  * - If `run` returns while the process leads, the process resigns, and the task is done.
  * - If it throws an error of the client that passes, as in an outage, it is called again after a pause, and the process keeps the lead.
- * - Any other error ends the task, unless the signal of `run` was aborted before.
+ * - Any other error ends the task, unless the lead was lost or the task was stopped before.
  *
  * Errors: `RecipeError` bad-name for an empty name; `TypeError` if `run` is no function.
  */
@@ -83,9 +83,13 @@ function hold(
     }
   };
   return withSignalOf([lost, stop], async (over) => {
-    await untilDone(over, () => withSignalOf([over], runOnce), report);
-    // The function may have returned because its fence failed, before the signal showed the loss.
+    const [ran] = await Promise.allSettled([untilDone(over, () => withSignalOf([over], runOnce), report)]);
+    // The function may have returned or thrown because its fence failed, before the signal showed the loss.
     const check = await untilDone(over, () => client.txn().if(fence).commit({ signal: over }));
+    if (ran.status === "rejected") {
+      if (check?.succeeded === true || stop.aborted) throw ran.reason;
+      report(ran.reason);
+    }
     if (check === undefined) throw sessionLost(over.reason);
     if (!check.succeeded) throw entryLost();
   });

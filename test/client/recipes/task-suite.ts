@@ -94,6 +94,24 @@ export function testTasks(current: Current, start: () => Promise<SuiteServer>): 
       expect(calls).toBe(2);
     });
 
+    test("that throws because its fence has failed runs again", async () => {
+      const { client, name } = current();
+      const errors: Error[] = [];
+      let calls = 0;
+      // The signal shows no loss.
+      using _ = vi.spyOn(client.watches, "watchOneServer").mockImplementation(() => {
+        throw new QuorateClientError(GrpcCode.Unavailable, "not yet", false, undefined);
+      });
+      const run = async (): Promise<void> => {
+        if (++calls > 1) return;
+        await client.kv.delete(`${name}/`, { prefix: true });
+        throw new Error("the fence has failed");
+      };
+      await whileLeader(client, name, run, { onError: (error) => errors.push(error) }).done;
+      expect(calls).toBe(2);
+      expect(errors).toMatchObject([{ message: "the fence has failed" }, { reason: "session-lost" }]);
+    });
+
     test("keeps the lead after an outage, and gives it up after another error", async () => {
       const { client, name, keysOf } = current();
       const fences: bigint[] = [];
