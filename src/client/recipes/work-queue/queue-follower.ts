@@ -25,6 +25,8 @@ export class QueueFollower implements QueueListener {
   private own: OwnKey | undefined;
   /** False from the choice of a job until the next change. If the claim fails, such a change is on its way. */
   private hasNews = true;
+  /** The first free job, and since when (`performance.now()`) this worker has seen it there. */
+  private first: { readonly id?: string | undefined; readonly sinceMs: number } = { sinceMs: 0 };
   /** True from a change of the server until a read has found the worker's key. */
   private mayBeRestored = false;
   private wake: () => void = () => {};
@@ -63,16 +65,14 @@ export class QueueFollower implements QueueListener {
   /** Waits until the worker with this idle key should claim a job, and returns its id. Returns undefined when `over` is aborted. */
   async nextJob(idle: OwnKey, over: AbortSignal): Promise<string | undefined> {
     const { state } = this.watch;
-    let first: string | undefined;
-    let firstSinceMs = 0;
     while (!over.aborted) {
       let waitMs = Number.POSITIVE_INFINITY;
       if (this.hasNews && state.revision >= idle.revision) {
         const position = state.positionOf(idle.key);
-        if (state.freeJobAt(0) !== first) firstSinceMs = performance.now();
-        first = state.freeJobAt(0);
-        if (first !== undefined) waitMs = firstSinceMs + position * takeOverMs - performance.now();
-        const id = state.freeJobAt(position) ?? (waitMs <= 0 ? first : undefined);
+        const first = state.freeJobAt(0);
+        if (first !== this.first.id) this.first = { id: first, sinceMs: performance.now() };
+        if (first !== undefined) waitMs = this.first.sinceMs + position * takeOverMs - performance.now();
+        const id = waitMs <= 0 ? first : state.freeJobAt(position);
         this.hasNews = id === undefined;
         if (id !== undefined) return id;
       }
