@@ -68,7 +68,7 @@ export class QuorateClient implements AsyncDisposable {
     readonly keyPrefix: Uint8Array = emptyBytes,
   ) {
     this.leases = new Leases(connection);
-    this.kv = new Kv(connection, this.leases);
+    this.kv = new Kv(connection, this.leases, keyPrefix);
     this.keys = new KeyLists(connection);
     this.cluster = new Cluster(connection);
     this.auth = new Auth(connection);

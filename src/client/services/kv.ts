@@ -47,6 +47,7 @@ export class Kv {
   constructor(
     private readonly connection: Connection,
     private readonly leases: Leases,
+    private readonly keyPrefix: Uint8Array,
   ) {}
 
   /**
@@ -115,7 +116,10 @@ export class Kv {
 
   /** Begins a transaction. Nothing is sent before `commit()`. */
   txn(): TxnBuilder {
-    return new TxnBuilder((request, options) => this.connection.unary(txnMethod, request, options));
+    return new TxnBuilder(
+      (request, options) => this.connection.unary(txnMethod, request, options),
+      this.keyPrefix,
+    );
   }
 
   /**

@@ -21,6 +21,8 @@ declare const resultType: unique symbol;
 export interface Operation<Result = unknown> extends RequestOp {
   /** Only the compiler knows this property. */
   readonly [resultType]?: Result;
+  /** @internal Set if it is right only in the namespace with this prefix. */
+  readonly keyPrefix?: Uint8Array;
 }
 
 /** A lease: its id, or an object that has it, such as a session or the result of `leases.keep` or `leases.grant`. */

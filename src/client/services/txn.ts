@@ -1,4 +1,5 @@
 /** A builder for transactions: if these conditions hold, then do this, else do that. */
+import { emptyBytes, equalBytes } from "../../base/bytes.js";
 import type { Compare, RequestOp, TxnRequest } from "../../gen/etcdserver.js";
 import { GrpcCode, unsentError } from "../errors.js";
 import { withNames } from "../names.js";
@@ -48,7 +49,10 @@ export class TxnBuilder<
   private readonly success: RequestOp[] = [];
   private readonly failure: RequestOp[] = [];
 
-  constructor(private readonly send: CommitTxn) {}
+  constructor(
+    private readonly send: CommitTxn,
+    private readonly keyPrefix: Uint8Array = emptyBytes,
+  ) {}
 
   /** Adds conditions. The transaction succeeds if all of them hold, or if there are none. Errors: InvalidArgument for anything else. */
   if(...compares: readonly Compare[]): TxnBuilder<Then, Else, true> {
@@ -66,7 +70,7 @@ export class TxnBuilder<
       throw new TypeError("a transaction was awaited before it was committed: end it with .commit()");
     }
     checkParts("then() takes operations from get(), put() and del()", operations, "request");
-    for (const operation of operations) this.success.push(operation);
+    for (const operation of operations) this.success.push(this.checkNamespace(operation));
     return this as never;
   }
 
@@ -75,7 +79,7 @@ export class TxnBuilder<
     ...operations: Operations
   ): TxnBuilder<Then, Added<Else, Operations>, HasIf> {
     checkParts("else() takes operations from get(), put() and del()", operations, "request");
-    for (const operation of operations) this.failure.push(operation);
+    for (const operation of operations) this.failure.push(this.checkNamespace(operation));
     return this as never;
   }
 
@@ -91,6 +95,16 @@ export class TxnBuilder<
    */
   commit(options: CallOptions = {}): Promise<TxnResult<Then, [HasIf] extends [true] ? Else : Then>> {
     return this.send(this.toRequest(), options) as never;
+  }
+
+  /** The job would be stored where no worker looks. */
+  private checkNamespace(operation: Operation): Operation {
+    if (operation.keyPrefix === undefined || equalBytes(operation.keyPrefix, this.keyPrefix))
+      return operation;
+    throw unsentError(
+      GrpcCode.InvalidArgument,
+      "the queue belongs to another namespace than the transaction",
+    );
   }
 
   private toRequest(): TxnRequest {

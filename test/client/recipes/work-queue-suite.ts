@@ -64,6 +64,32 @@ export function testWorkQueue(current: Current): void {
       expect([await near.get("b"), await near.get("c")]).toEqual(["first second", undefined]);
     });
 
+    test("adds no job in a transaction of another namespace", async () => {
+      const { near, far, queue, count } = await setUp();
+      const operation = await queue.addOperation("job");
+      expect(() => current().client.txn().then(operation)).toThrow("another namespace");
+      expect(() => near.namespace("inner/").txn().else(operation)).toThrow("another namespace");
+      await far.txn().then(operation).commit();
+      expect(await count("q/jobs/")).toBe(1);
+    });
+
+    test("does not leave the oldest job to a busy handler for as long as there are other jobs", async () => {
+      const { queue, untilCount } = await setUp();
+      await queue.add("long");
+      await using _busy = queue.work(async (_job, context) => {
+        await context.complete();
+        await untilAborted(context);
+      });
+      await untilCount("q/jobs/", 0);
+      for (const job of ["oldest", "endless", "endless", "endless"]) await queue.add(job);
+      const seen = new Set<string>();
+      await using _other = queue.work(async (job, { complete }) => {
+        seen.add(job);
+        await complete(await queue.addOperation("endless"));
+      });
+      await expect.poll(() => seen).toContain("oldest");
+    });
+
     test("does not complete a job without the operations that the function of its completion returns", async () => {
       const { queue, count } = await setUp();
       for (const job of ["one", "list"]) await queue.add(job);

@@ -53,16 +53,15 @@ export class WorkQueue<Job = string, Input = Job> {
   }
 
   /**
-   * Returns an operation that adds a job as part of a transaction, or of the completion of another job. Errors: `ValueError`.
+   * Returns an operation that adds a job as part of a transaction, or of the completion of another job. Those refuse it unless they
+   * are in the namespace of the queue. Errors: `ValueError`.
    *
    *     await client.txn().if(fence).then(await mails.addOperation(mail)).commit();
    */
   async addOperation(job: Input): Promise<Operation> {
     const writes = await this.writesOf(crypto.randomUUID(), job);
-    return this.client
-      .txn()
-      .then(...writes)
-      .asOperation();
+    const txn = this.client.txn().then(...writes);
+    return { ...txn.asOperation(), keyPrefix: this.client.keyPrefix };
   }
 
   /**
