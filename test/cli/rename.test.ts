@@ -2,9 +2,11 @@
 import { randomBytes } from "node:crypto";
 import { beforeEach, describe, expect, test } from "vitest";
 import { connect } from "../../src/client/index.js";
+import { TxnBuilder } from "../../src/client/services/txn.js";
 import { startProxy } from "../client/breaking-proxy.js";
 import { etcdVersion, startEtcd } from "../client/real-etcd.js";
 import { type Outcome, run } from "../support/fakes/fake-host.js";
+import { replaceMethod } from "../support/planted/replace-method.js";
 import { ProcessCluster } from "../support/processes/process-cluster.js";
 import { requireOurBinary } from "../support/processes/server-binary.js";
 import { forAllTests } from "../support/vitest/fixtures.js";
@@ -76,6 +78,22 @@ describe.each(servers)("at a member of %s", (_name, start) => {
       error: "Error: old/0090 and new/0090 both exist, and nothing is overwritten: delete one of them\n",
     });
     expect(await stored()).toEqual(before);
+  });
+
+  test("a key that another run has just moved is no taken name", async () => {
+    const names = await fill(3);
+    const restore = replaceMethod(
+      TxnBuilder.prototype,
+      "commit",
+      (usual) =>
+        async function (this: TxnBuilder, ...call) {
+          restore();
+          expect((await rename()).exitCode).toBe(0);
+          return usual.apply(this, call);
+        },
+    );
+    expect(await rename()).toMatchObject({ exitCode: 0, error: "" });
+    expect(Object.keys(await stored())).toEqual(names.map((name) => `new/${name}`));
   });
 
   test("it goes on when it is run again after a lost connection", async () => {

@@ -192,8 +192,9 @@ class Rename {
 
   private async refuseTaken(key: Uint8Array): Promise<void> {
     const name = this.newName(key);
-    const { count } = await this.client.kv.get(name, { countOnly: true });
-    if (count === 0n) return;
+    // Another run may have moved the key just now. Then the new name has its only copy.
+    const bothExist = this.client.txn().if(compare(key, "version", ">", 0), compare(name, "version", ">", 0));
+    if (!(await callWithRetries(() => bothExist.commit())).succeeded) return;
     const text = `${printableName(key)} and ${printableName(name)} both exist, and nothing is overwritten: delete one of them`;
     throw cliError(text);
   }
