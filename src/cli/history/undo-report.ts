@@ -86,11 +86,13 @@ export class UndoReport extends Report {
   async showWayBack(plan: UndoPlan, { revisions, foundWritten }: Writer): Promise<void> {
     if (revisions.length > 0) {
       const own = RevisionList.of(revisions);
-      const isShortened = own.runs.length > runsMax && (await this.isAloneUnder(plan.prefix, own));
+      // A shell would cut the prefix at a zero byte.
+      const isShortened =
+        own.runs.length > runsMax && !plan.prefix.includes(0) && (await this.isAloneUnder(plan.prefix, own));
       const words = isShortened
         ? shell`undo ${`${own.first}-${own.last}`} --prefix -- ${plan.prefix}`
         : `undo ${own}`;
-      this.say(`To undo this: ${printedCommand(this.context, words)}`);
+      this.say(`To undo ${foundWritten > 0 ? "a part of " : ""}this: ${printedCommand(this.context, words)}`);
     }
     if (foundWritten > 0)
       this.warn(

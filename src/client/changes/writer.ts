@@ -52,6 +52,8 @@ export class Writer {
   readonly revisions: bigint[] = [];
   /** Changes that count as written, but are in none of `revisions`. */
   foundWritten = 0;
+  /** The transactions that had such changes. */
+  private foundTransactions = 0;
   /** Undefined if the user may not see how full the store is. */
   private quota: QuotaGuard | undefined;
   private readonly window: TransferWindow;
@@ -70,7 +72,7 @@ export class Writer {
 
   /** True if no client could see a part of what was written. */
   private get isAtomic(): boolean {
-    return this.revisions.length <= 1 && (this.foundWritten === 0 || this.foundWritten === this.writtenCount);
+    return this.revisions.length + this.foundTransactions <= 1;
   }
 
   /** "515 created, 0 changed, 0 deleted, atomically" */
@@ -216,6 +218,7 @@ export class Writer {
 
   private async withoutChanged(changes: readonly Change[]): Promise<readonly Change[]> {
     const states = await this.target.states(changes, 0n);
+    if (states.some(({ isAsWanted }) => isAsWanted)) this.foundTransactions++;
     const rest: Change[] = [];
     for (const [at, change] of changes.entries()) {
       const { isAsWanted, revision } = states[at]!;

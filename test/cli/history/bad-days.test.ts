@@ -1,13 +1,15 @@
 /** History and undo when more goes wrong than one delete. If these fail, they hang, skip changes, or advise what destroys the keys. */
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { prefixSpan } from "../../../src/base/collections/key-interval.js";
 import { ClusterChanges } from "../../../src/client/changes/cluster-changes.js";
+import { Writer } from "../../../src/client/changes/writer.js";
 import type { QuorateClient } from "../../../src/client/index.js";
 import { startProxy } from "../../client/breaking-proxy.js";
 import { caughtUp, clientOf, server, startSites, typed } from "../../extensions/standby/sites.js";
 import { run } from "../../support/fakes/fake-host.js";
 import { patienceMs } from "../../support/patience.js";
+import { replaceMethod } from "../../support/planted/replace-method.js";
 import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { etcdBinary } from "../../support/processes/server-binary.js";
 import { tempPathForTest } from "../../support/vitest/fixtures.js";
@@ -136,4 +138,58 @@ test.skipIf(!("path" in oldEtcd))("the etcd of the system shows its whole histor
     /deleted 2 keys under app\/\n.*created app\/1\nThe history before revision 3 is compacted/,
   );
   expect(await typed({ endpoint }, "undo", `${revision}`, patient)).toContain("2 created");
+});
+
+/** Calls `after` when a transaction of an undo has succeeded. It may return another answer. */
+function afterEachWrite(after: (sendAgain: () => unknown) => Promise<unknown>): void {
+  const restore = replaceMethod(
+    Writer.prototype,
+    "commit",
+    (usual) =>
+      async function (this: Writer, ...call) {
+        const answer = (await usual.apply(this, call)) as { readonly succeeded: boolean };
+        return (answer.succeeded && (await after(() => usual.apply(this, call)))) || answer;
+      },
+  );
+  onTestFinished(restore);
+}
+
+test.each([
+  [1, 1, /deleted, atomically\n(?!To undo)/],
+  [3, 3, /not atomically\n(?!To undo)/],
+  [3, 1, /not atomically\nTo undo a part of this: /],
+])(
+  "an undo of %i transactions, of which %i lose their answer, claims no more than it knows",
+  async (count, lost, text) => {
+    const member = await server({ maxTxnOps: 1 });
+    const revision = await fillAndDelete(member.client(), count);
+    let answers = 0;
+    afterEachWrite(async (sendAgain) => answers++ < lost && sendAgain());
+    expect(await typed(member, "undo", `${revision}`, patient)).toMatch(text);
+  },
+);
+
+test("the way back has no prefix that a shell would cut at a zero byte", async () => {
+  const member = await server({ maxTxnOps: 1 });
+  const client = member.client();
+  for (let at = 0; at < 12; at++) await client.kv.put(`app\0${at}`, "");
+  const { revision } = (await client.kv.delete("app", { prefix: true })).header;
+  // Each write is followed by one of somebody else.
+  let last: Promise<unknown> = Promise.resolve();
+  const restore = replaceMethod(
+    Writer.prototype,
+    "write",
+    (usual) =>
+      function (this: Writer, ...call) {
+        last = last
+          .then(
+            () => client.kv.put("apple", ""),
+            () => {},
+          )
+          .then(() => usual.apply(this, call));
+        return last;
+      },
+  );
+  onTestFinished(restore);
+  expect(await typed(member, "undo", `${revision}`, patient)).toMatch(/undo \d+(,\d+){11}$/m);
 });
