@@ -48,9 +48,9 @@ export function execute(
       const isRunning = child.exitCode === null && child.signalCode === null;
       terminateTree(isRunning ? child.pid : undefined, environment);
     });
-    // A terminal sends the other signals to the program too. A supervisor may send SIGTERM to this process alone.
+    // Terminals and systemd signal the program too. Passing SIGTERM on would end a shell, and so the lock, while the shell's step runs on.
     const caught = stop && output === "inherit" ? ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"] : [];
-    const onSignal = (signal: NodeJS.Signals) => signal === "SIGTERM" && child.kill(signal);
+    const onSignal = (): void => {};
     for (const name of caught) process.on(name, onSignal);
     child.once("close", (exitCode, signal) => {
       for (const name of caught) process.off(name, onSignal);

@@ -31,7 +31,7 @@ export interface CliHost {
   readonly inputIsTerminal: boolean;
   /**
    * Runs a program that writes to our output. `environment` is added to ours. When `stop` is aborted, the program and its descendants get
-   * SIGTERM. With `stop`, this process outlives the program: it passes SIGTERM on, and ignores the other signals that would end it.
+   * SIGTERM. With `stop`, this process outlives the program: it ignores the signals that would end it.
    */
   execute(
     command: readonly string[],

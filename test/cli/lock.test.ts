@@ -113,10 +113,10 @@ test.each([
   expect(outcome.exitCode).toBe(exitCode);
 });
 
-test("signals to the command do not leave its program without the lock, and SIGTERM reaches the program", async () => {
+test("signals to the command do not leave its program without the lock, and do not reach it", async () => {
   // Signals that arrive together count as one.
-  const signals = "for s in INT INT HUP QUIT TERM; do kill -s $s $PPID; sleep 0.05; done";
-  const script = `trap 'exit 3' TERM; ${signals}; while :; do sleep 0.05; done`;
+  const signals = "for s in INT TERM INT TERM HUP QUIT; do kill -s $s $PPID; sleep 0.05; done";
+  const script = `${signals}; exit 3`;
   const line = ["lock", "job", `--endpoints=${server.endpoint}`, "--", "sh", "-c", script];
   const command = new TestProcess(join(repositoryRoot, "bin/quorate"), line);
   expect(await command.exited).toMatchObject({ code: 3 });
