@@ -34,7 +34,9 @@ const patient = { timeoutMs: Number.POSITIVE_INFINITY };
 export const makeMirrorCommand: CommandSpec = {
   use: "make-mirror [options] <destination>",
   description: `Copies keys to another cluster, and then each change, until it is stopped. Prints the number of copied keys and
-changes every 30 seconds. Leases are not copied.`,
+changes every 30 seconds. Leases are not copied.
+
+Its first copy deletes nothing. So a key that was deleted while the command did not run stays at the destination.`,
   flags: [
     textFlag("prefix", "copy only keys that start with this"),
     textFlag("dest-prefix", "replace --prefix by this at the destination"),
