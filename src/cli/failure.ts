@@ -46,6 +46,7 @@ const changeExitCodes: Readonly<Record<ChangeError["code"], ExitCode>> = {
   interrupted: ExitCode.Interrupted,
   "no-revision": ExitCode.Error,
   "old-etcd": ExitCode.Error,
+  restored: ExitCode.Error,
   "store-full": ExitCode.Error,
   "too-large": ExitCode.InvalidInput,
 };

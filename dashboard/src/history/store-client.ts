@@ -3,7 +3,7 @@ import { ChangeError } from "../../../src/client/changes/change-error.js";
 import type { StoreClient } from "../../../src/client/changes/store-client.js";
 import { canceledBy, GrpcCode, QuorateClientError } from "../../../src/client/errors.js";
 import type { CallOptions } from "../../../src/client/options.js";
-import type { TxnResponse } from "../../../src/client/responses.js";
+import type { TimelineCheckResponse, TxnResponse } from "../../../src/client/responses.js";
 import { rangeRequest } from "../../../src/client/services/operation.js";
 import { TxnBuilder, withResults } from "../../../src/client/services/txn.js";
 import { type ReplayConnection, replay } from "../../../src/client/watch/replay.js";
@@ -28,6 +28,12 @@ export function storeClient(signal?: AbortSignal): StoreClient {
     },
     leases: { timeToLive: (ID) => asClient(rpc("lease/timetolive", { ID }, options)) },
     maintenance: { status: () => asClient(rpc("maintenance/status", {}, options)) },
+    timelines: {
+      check: ({ timeline, revision } = { timeline: "", revision: 0n }) =>
+        asClient(
+          rpc("timeline/check", { timeline, revision: BigInt(revision) }, options),
+        ) as Promise<TimelineCheckResponse>,
+    },
     watches: {
       callMs: defaultTimeoutMs,
       replay: (key, rangeEnd, start) => replay(socketConnection(signal), { key, rangeEnd }, start),

@@ -1,6 +1,7 @@
 /** Why an import, an export, an undo or a read of the history cannot continue, apart from a failed call. */
 
-type ChangeErrorCode = "compacted" | "interrupted" | "no-revision" | "old-etcd" | "store-full" | "too-large";
+type ChangeErrorCode =
+  "compacted" | "interrupted" | "no-revision" | "old-etcd" | "restored" | "store-full" | "too-large";
 
 export class ChangeError extends Error {
   override readonly name = "ChangeError";

@@ -2,6 +2,7 @@
 import { prefixSpan } from "../../base/collections/key-interval.js";
 import type { ExchangedPair } from "../../base/exchange/format.js";
 import type { RangeResponse } from "../../gen/etcdserver.js";
+import { KnownTimeline, timelineSource } from "../live/known-timeline.js";
 import { isCompacted } from "./calls.js";
 import { ChangeError } from "./change-error.js";
 import { PacedReads, type PageOptions } from "./paced-reads.js";
@@ -17,16 +18,22 @@ export interface ExportedKeys {
  * `wanted`: 0 for the newest revision.
  *
  * A compaction may remove the revision meanwhile. The remaining pages are then read at the newest one. They are what they were if no key in
- * them is newer and as many keys remain as before, since an unchanged key existed then too.
+ * them is newer and as many keys remain as before, since an unchanged key existed then too. That does not hold after a restore,
+ * so the timeline is checked at the end. etcd cannot tell that.
  *
- * Errors: QuorateClientError; from `pages` also ChangeError, if the keys did change.
+ * Errors: QuorateClientError; from `pages` also ChangeError, if the keys did change or the revision was lost.
  */
 export async function clusterKeys(
   client: StoreClient,
   prefix: Uint8Array,
   wanted: bigint,
 ): Promise<ExportedKeys> {
-  const first = await client.kv.get(prefix, { prefix: true, countOnly: true, revision: wanted });
+  const timeline = new KnownTimeline(timelineSource(client.timelines));
+  const [current, first] = await Promise.all([
+    timeline.current(undefined),
+    client.kv.get(prefix, { prefix: true, countOnly: true, revision: wanted }),
+  ]);
+  timeline.begin(first.header!, current);
   const revision = wanted || first.header!.revision;
   let remaining = first.count;
   let isGone = false;
@@ -46,10 +53,21 @@ export async function clusterKeys(
     revision: Number(revision),
     count: Number(first.count),
     async *pages() {
-      for await (const { kvs } of new PacedReads(client.watches.callMs).pages(prefixSpan(prefix), get)) {
+      let reader = first.header;
+      for await (const { kvs, header } of new PacedReads(client.watches.callMs).pages(
+        prefixSpan(prefix),
+        get,
+      )) {
         remaining -= BigInt(kvs.length);
+        reader = header;
         yield kvs;
       }
+      const told = await timeline.locate(revision, reader, undefined);
+      if (told !== undefined && told.sharedRevision < revision)
+        throw new ChangeError(
+          "restored",
+          `a restore or a failover has lost revision ${revision} during the export. Export again`,
+        );
     },
   };
 }

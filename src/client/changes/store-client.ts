@@ -5,6 +5,7 @@
 import type { RangeResponse, StatusResponse, WatchResponse } from "../../gen/etcdserver.js";
 import type { CallOptions } from "../options.js";
 import type { GetOptions } from "../services/operation.js";
+import type { Timelines } from "../services/timelines.js";
 import type { TxnBuilder } from "../services/txn.js";
 
 /** Errors of all calls: QuorateClientError. */
@@ -16,6 +17,7 @@ export interface StoreClient {
   readonly maintenance: {
     status(): Promise<Pick<StatusResponse, "version" | "dbSizeQuota" | "dbSizeInUse">>;
   };
+  readonly timelines: Pick<Timelines, "check">;
   readonly watches: {
     readonly callMs: number;
     replay(key: Uint8Array, rangeEnd: Uint8Array, startRevision: bigint): AsyncIterable<WatchResponse>;

@@ -1,4 +1,4 @@
-/** The timeline on which a watch or a copy has seen its revisions. This is the one place that asks a server whether it still has them. */
+/** The timeline on which a watch, a copy or an export has seen its revisions. This is the one place that asks a server whether it still has them. */
 import { TimelineVerdict } from "../../gen/timeline.js";
 import { GrpcCode, isClientError } from "../errors.js";
 import { clientLimits } from "../limits.js";
@@ -8,7 +8,7 @@ import type { LiveSource, SourceHeader, SourceTimeline } from "./live-source.js"
 /** Answers of a server that does not have the call, or keeps it from this client. */
 const refusalCodes = [GrpcCode.Unimplemented, GrpcCode.PermissionDenied];
 
-export function timelineSource(timelines: Timelines): Pick<LiveSource, "timeline"> {
+export function timelineSource(timelines: Pick<Timelines, "check">): Pick<LiveSource, "timeline"> {
   return {
     async timeline(position, options) {
       const { header, timeline, verdict, commonRevision } = await timelines.check(position, options);
@@ -34,6 +34,11 @@ export class KnownTimeline {
   /** The store's timeline. Undefined if the server does not say it. */
   current(signal: AbortSignal | undefined): Promise<SourceTimeline | undefined> {
     return this.ask("", 0n, signal).catch(() => undefined);
+  }
+
+  /** Keys were read with this header, after `current` was asked. A standby may have answered that for its own cluster. */
+  begin({ clusterId }: SourceHeader, current: SourceTimeline | undefined): void {
+    this.id = current?.header.clusterId === clusterId ? current.timeline : "";
   }
 
   /**

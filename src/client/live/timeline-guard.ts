@@ -59,9 +59,9 @@ export class TimelineGuard {
   }
 
   /** All keys were read, with this header. `current`: from `currentTimeline`. */
-  begin({ clusterId }: SourceHeader, current: SourceTimeline | undefined): void {
-    this.timeline.id = current?.header.clusterId === clusterId ? current.timeline : "";
-    this.clusterId = clusterId;
+  begin(header: SourceHeader, current: SourceTimeline | undefined): void {
+    this.timeline.begin(header, current);
+    this.clusterId = header.clusterId;
     this.cursor = undefined;
     this.isPartlyOld = false;
   }

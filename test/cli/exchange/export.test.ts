@@ -11,7 +11,9 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
+import { startRestorableServer } from "../../client/restorable-server.js";
 import { run } from "../../support/fakes/fake-host.js";
+import { patienceMs } from "../../support/patience.js";
 import { runToEnd } from "../../support/processes/child-process.js";
 import { tempPathForSuite } from "../../support/vitest/fixtures.js";
 import { exportOf, numbered, Site, servers } from "./site.js";
@@ -142,4 +144,34 @@ describe.each(servers)("at a member of %s", (name, start) => {
     const outcome = await runToEnd("bash", ["-c", script, program]);
     expect(outcome).toMatchObject({ code: 141, stderr: "" });
   });
+});
+
+test.each([
+  ["has lost its revision", [], 1],
+  ["has lost its revision, and counts it again", ["--bump-revision=0"], 1],
+  ["has its revision", undefined, 0],
+])("an export during a restore that %s", async (_, flags, exitCode) => {
+  const { near, proxy, saveSnapshot, restoreSnapshot } = await startRestorableServer();
+  const fill = async (value: string): Promise<void> => {
+    const client = near();
+    for (const key of Object.keys(numbered(100))) await client.kv.put(key, value);
+  };
+  await fill("old");
+  // The timeline gets its id.
+  await near().timelines.check();
+  await saveSnapshot();
+  if (flags !== undefined) await fill("lost");
+  const meanwhile = async (): Promise<void> => {
+    await restoreSnapshot(...(flags ?? []));
+    if (flags?.length === 1) await fill("other");
+    proxy.resume();
+  };
+  let writes = 0;
+  const words = ["export", "app/", `--endpoints=${proxy.endpoint}`, `--command-timeout=${patienceMs}ms`];
+  const outcome = await run(words, {
+    program: "quorate",
+    slowReader: async () => ++writes === 2 && meanwhile(),
+  });
+  const error = expect.stringContaining(exitCode === 0 ? "Exported 100 keys" : "during the export");
+  expect(outcome).toMatchObject({ exitCode, error });
 });
