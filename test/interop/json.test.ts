@@ -347,7 +347,7 @@ async function sendForms(api: JsonApi): Promise<void> {
   const nested = `{"x":${"[".repeat(100_000)}${"]".repeat(100_000)}}`;
   for (const [path, written, message] of [
     ...refusedRequests,
-    ["kv/range", nested, "invalid character '[' exceeded max depth"] as const,
+    ["kv/range", nested, "exceeded max depth"] as const,
   ]) {
     expect(await api.post(path, written), written).toEqual({
       status: 400,

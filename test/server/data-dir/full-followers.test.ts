@@ -117,7 +117,7 @@ describe.skipIf(isLeftOut(refusal))(`replication to a full disk (${refusal ?? "a
     await expect
       .poll(() => quorate(roomy, "why"))
       .toMatch(
-        /lacks disk space.*paused\s+replication.*Delete.*Also: .* is degraded.*Also: No further member may fail/s,
+        /lacks disk space.*paused\s+replication.*Delete.*Also: No further member may fail.*Also: .* is degraded/s,
       );
 
     await members[2]!.process.kill();
