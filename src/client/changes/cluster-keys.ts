@@ -28,12 +28,10 @@ export async function clusterKeys(
   prefix: Uint8Array,
   wanted: bigint,
 ): Promise<ExportedKeys> {
+  const first = await client.kv.get(prefix, { prefix: true, countOnly: true, revision: wanted });
+  // After the read, which leads the client from a standby to the primary.
   const timeline = new KnownTimeline(timelineSource(client.timelines));
-  const [current, first] = await Promise.all([
-    timeline.current(undefined),
-    client.kv.get(prefix, { prefix: true, countOnly: true, revision: wanted }),
-  ]);
-  timeline.begin(first.header!, current);
+  timeline.begin(first.header!, await timeline.current(undefined));
   const revision = wanted || first.header!.revision;
   let remaining = first.count;
   let isGone = false;
@@ -66,7 +64,7 @@ export async function clusterKeys(
       if (told !== undefined && told.sharedRevision < revision)
         throw new ChangeError(
           "restored",
-          `a restore or a failover has lost revision ${revision} during the export. Export again`,
+          `a restore or a failover may have lost revision ${revision} during the export. Export again`,
         );
     },
   };

@@ -36,7 +36,7 @@ export class KnownTimeline {
     return this.ask("", 0n, signal).catch(() => undefined);
   }
 
-  /** Keys were read with this header, after `current` was asked. A standby may have answered that for its own cluster. */
+  /** Keys were read with this header. A standby may have answered `current` for its own cluster. */
   begin({ clusterId }: SourceHeader, current: SourceTimeline | undefined): void {
     this.id = current?.header.clusterId === clusterId ? current.timeline : "";
   }

@@ -10,8 +10,10 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
+import { clusterKeys } from "../../../src/client/changes/cluster-keys.js";
 import { startRestorableServer } from "../../client/restorable-server.js";
+import { caughtUp, clientOf, server } from "../../extensions/standby/sites.js";
 import { run } from "../../support/fakes/fake-host.js";
 import { patienceMs } from "../../support/patience.js";
 import { runToEnd } from "../../support/processes/child-process.js";
@@ -174,4 +176,16 @@ test.each([
   });
   const error = expect.stringContaining(exitCode === 0 ? "Exported 100 keys" : "during the export");
   expect(outcome).toMatchObject({ exitCode, error });
+});
+
+test("an export that a standby has led to the primary checks the primary's timeline", async () => {
+  const first = await server();
+  const standby = await server({ standbyOf: [first.endpoint], initialClusterToken: "standby" });
+  await first.client().kv.put("app/a", "");
+  await caughtUp(first.client(), standby.client());
+  const client = clientOf([standby.endpoint, first.endpoint]);
+  const check = vi.spyOn(client.timelines, "check");
+  await Array.fromAsync((await clusterKeys(client, Buffer.from("app/"), 0n)).pages());
+  const { timeline } = await first.client().timelines.check();
+  expect(check).toHaveBeenLastCalledWith(expect.objectContaining({ timeline }), expect.anything());
 });
