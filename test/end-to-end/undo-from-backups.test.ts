@@ -15,6 +15,8 @@ test("two commands bring the keys back after a compaction, while others write", 
   const [backups, scratch] = [await tempPathForTest("backups"), await tempPathForTest("scratch")];
   await using cluster = await SetupCluster.start({ flags: [`--backup-dir=${backups}`] });
   await cluster.addApp("shop");
+  // The backups have no change from before their first snapshot.
+  await expect.poll(() => readdir(backups)).toContainEqual(expect.stringMatching(/\.db\.gz\.age$/));
   /** Types a command in a shell that has sourced `file`. */
   const type = (command: string, file = "admin.env") =>
     new Promise<{ status: unknown; out: string; error: string }>((resolve) => {
@@ -55,7 +57,7 @@ test("two commands bring the keys back after a compaction, while others write", 
   await kv.compact((await kv.put("other/last", "")).header!.revision);
 
   const listed = await type("quorate history --prefix shop/");
-  const [line, revision] = /^ *(\d+) .*deleted 100 keys under shop\/cart\/.*$/m.exec(listed.out) ?? [];
+  const [line = "", revision] = /^ *(\d+) .*deleted 100 keys under shop\/cart\/.*$/m.exec(listed.out) ?? [];
   expect(line, listed.out + listed.error).toMatch(/\d\d:\d\d.* root/);
   expect(listed.error).toContain("Reading the backup of ");
   const undone = await type(`quorate undo ${revision}`);
