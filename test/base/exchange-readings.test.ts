@@ -106,7 +106,7 @@ test("an exported table keeps its bytes and leases when it is saved with other s
   expect(read(edited.replace(/crc32c:\w+/, "")).c).toBe("false");
 });
 
-const keysOf070 = {
+const storedKeys = {
   "app/bytes": "\xff\0",
   "app/formula": "=1+1",
   "app/größe": "true",
@@ -120,19 +120,37 @@ const keysOf070 = {
 
 test.each([
   [
+    "18badcc3",
     "JSON lines",
     '{"export":"begin","prefix":"app/"}\n{"key":"app/bytes","valueBase64":"/wA="}\n{"key":"app/formula","value":"=1+1"}\n{"key":"app/größe","value":"true"}\n{"key":"app/lines","value":"a\\r\\nb\\n\\"c\\""}\n{"key":"app/lock","value":"1","lease":"1781d2dd0bfac867"}\n{"key":"app/marked","value":"base64:text"}\n{"key":"app/quoted","value":"\'=a"}\n{"key":"app/sql","value":"\'007"}\n{"key":"app/zip","value":"007"}\n{"export":"end"}\n',
   ],
   [
+    "18badcc3",
     "CSV",
     '\ufeffkey,value,lease,export\n"","app/","","begin"\n"app/bytes","base64:/wA=","",""\n"app/formula","\'=1+1","",""\n"app/größe","true","",""\n"app/lines","a\r\nb\n""c""","",""\n"app/lock","1","1781d2dd0bfac867",""\n"app/marked","base64:YmFzZTY0OnRleHQ=","",""\n"app/quoted","\'\'=a","",""\n"app/sql","\'007","",""\n"app/zip","007","",""\n"","","","end"\n',
   ],
   [
+    "18badcc3",
     "TSV",
     '\ufeffkey\tvalue\tlease\texport\n\tapp/\t\tbegin\napp/bytes\tbase64:/wA=\t\t\napp/formula\t\'=1+1\t\t\napp/größe\ttrue\t\t\napp/lines\t"a\r\nb\n""c"""\t\t\napp/lock\t1\t1781d2dd0bfac867\t\napp/marked\tbase64:YmFzZTY0OnRleHQ=\t\t\napp/quoted\t\'\'=a\t\t\napp/sql\t\'007\t\t\napp/zip\t007\t\t\n\t\t\tend\n',
   ],
-])("the export that 0.7.0 wrote as %s opens whole", (_format, file) => {
-  expect(read(file)).toEqual(keysOf070);
+  [
+    "699cd941",
+    "JSON lines",
+    '{"export":"begin","prefix":"app/"}\n{"key":"app/bytes","valueBase64":"/wA="}\n{"key":"app/formula","value":"=1+1"}\n{"key":"app/größe","value":"true"}\n{"key":"app/lines","value":"a\\r\\nb\\n\\"c\\""}\n{"key":"app/lock","value":"1","lease":"1781d2dd0bfac867"}\n{"key":"app/marked","value":"base64:text"}\n{"key":"app/quoted","value":"\'=a"}\n{"key":"app/sql","value":"\'007"}\n{"key":"app/zip","value":"007"}\n{"export":"end","checksum":"crc32c:741f95bf"}\n',
+  ],
+  [
+    "699cd941",
+    "CSV",
+    '\ufeffkey,value,lease,export\n"","app/","","begin-2"\n"app/bytes","base64:/wA=","",""\n"app/formula","\'=1+1","",""\n"app/größe","\'true","",""\n"app/lines","base64:YQ0KYgoiYyI=","",""\n"app/lock","1","1781d2dd0bfac867",""\n"app/marked","\'base64:text","",""\n"app/quoted","\'\'=a","",""\n"app/sql","\'\'007","",""\n"app/zip","\'007","",""\n"","","","end crc32c:741f95bf"\n',
+  ],
+  [
+    "699cd941",
+    "TSV",
+    "\ufeffkey\tvalue\tlease\texport\n\tapp/\t\tbegin-2\napp/bytes\tbase64:/wA=\t\t\napp/formula\t'=1+1\t\t\napp/größe\t'true\t\t\napp/lines\tbase64:YQ0KYgoiYyI=\t\t\napp/lock\t1\t1781d2dd0bfac867\t\napp/marked\t'base64:text\t\t\napp/quoted\t''=a\t\t\napp/sql\t''007\t\t\napp/zip\t'007\t\t\n\t\t\tend crc32c:741f95bf\n",
+  ],
+])("the export that %s wrote as %s opens whole", (_commit, _format, file) => {
+  expect(read(file)).toEqual(storedKeys);
   expect(readPairs(Buffer.from(file)).flatMap(({ lease }) => lease || [])).toEqual([0x1781d2dd0bfac867n]);
 });
 

@@ -15,7 +15,7 @@ const checks = releasePlan.flat();
 test("the manual names the usual time of the plan, and no check is stopped at its usual time", () => {
   const page = readFileSync(join(repositoryRoot, "docs/internals/releasing.md"), "utf8");
   const totalMinutes = timeOf(releasePlan, ({ minutes }) => minutes);
-  expect(totalMinutes).toBeLessThanOrEqual(213);
+  expect(totalMinutes).toBeLessThanOrEqual(214);
   expect(page).toContain(`add up to ${totalMinutes} minutes`);
   expect(checks.filter(({ minutes, limitMinutes }) => limitMinutes <= minutes)).toEqual([]);
 });
@@ -23,9 +23,7 @@ test("the manual names the usual time of the plan, and no check is stopped at it
 test("each check has a name of its own, and each upgradable release a check", () => {
   const names = checks.map(({ name }) => name);
   expect(names).toEqual([...new Set(names)]);
-  expect(names).toEqual(
-    expect.arrayContaining(upgradableReleases.map(({ version }) => `upgrade-${version}`)),
-  );
+  expect(names).toEqual(expect.arrayContaining(upgradableReleases.map(({ commit }) => `upgrade-${commit}`)));
 });
 
 test("the two checks of the chart have each of its files once", () => {

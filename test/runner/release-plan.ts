@@ -20,8 +20,8 @@ function mix(name: string, args: string, shows: string): Check {
 }
 
 const alone: readonly Check[] = [
-  ...upgradableReleases.map(({ version, commit }) => ({
-    name: `upgrade-${version}`,
+  ...upgradableReleases.map(({ commit }) => ({
+    name: `upgrade-${commit}`,
     command: scenario(`upgrade --from ${commit}`),
     shows: "a rolling upgrade from that release and its rollback lose nothing",
     minutes: 1,

@@ -39,7 +39,7 @@ test("the list has only versions of the changelog, oldest first", () => {
 test("the upgradable releases are all those from which the manual and the changelog allow an upgrade", () => {
   const oldest = oldestAllowedMinor();
   // The list gets this checkout's own version only once its commit is known.
-  expect(versionsOf(upgradableReleases).filter((version) => version !== own)).toEqual(
+  expect([...new Set(versionsOf(upgradableReleases))].filter((version) => version !== own)).toEqual(
     earlier.filter((version) => compareVersions(minorOf(version), oldest) >= 0),
   );
 });

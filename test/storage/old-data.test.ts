@@ -3,6 +3,7 @@
  *
  * old-data/ has those of the commits in test/support/releases.ts: the files by path, compressed with Brotli. Their member was killed after it had
  * compacted its log at --snapshot-count=20, so its last writes are in the log alone. It was given what `writes` below says.
+ * member/reserve is left out, because it has megabytes of random bytes.
  */
 import { readdirSync } from "node:fs";
 import { mkdir, readFile, writeFile } from "node:fs/promises";

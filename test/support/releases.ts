@@ -8,7 +8,10 @@ export interface Release {
   readonly format?: number;
 }
 
-/** Oldest first. Before `oldestUpgradableMinor`, it has only the builds whose data directories a test opens. */
+/**
+ * Oldest first. Only the commit identifies a release, because some have the version of the one before. Before `oldestUpgradableMinor`, the
+ * list has only the builds whose data directories a test opens.
+ */
 export const releases: readonly Release[] = [
   { version: "0.1.0", commit: "c572e562", format: 1 },
   { version: "0.1.0", commit: "f0e1c4a4" },
@@ -20,6 +23,7 @@ export const releases: readonly Release[] = [
   { version: "0.5.0", commit: "9ad1996c" },
   { version: "0.6.0", commit: "ab49259e" },
   { version: "0.7.0", commit: "18badcc3", format: 2 },
+  { version: "0.7.0", commit: "699cd941" },
 ];
 
 /** The oldest minor version from which the changelog allows a rolling upgrade to this checkout. */

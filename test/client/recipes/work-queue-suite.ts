@@ -50,6 +50,31 @@ export function testWorkQueue(current: Current): void {
       expect(await count("")).toBe(0);
     });
 
+    test("works off the keys that earlier releases have stored, with their claims and failures", async () => {
+      const { near, queue, count, untilCount } = await setUp();
+      const stored = [
+        ["247ce206-3933-4afc-a4a5-1b79fcbc50d1", "failed", "1"],
+        ["0231ef74-d647-49c7-a88b-020528f9c452", "new", "0"],
+      ] as const;
+      for (const [id, job, failures] of stored)
+        await near
+          .txn()
+          .then(put(`q/jobs/${id}`, job), put(`q/state/open/${id}`, failures))
+          .commit();
+      await near.kv.put(`q/state/claims/${stored[0][0]}`, "");
+      const seen: unknown[] = [];
+      const worker = queue.work((job, { attempt }) => seen.push([job, attempt]));
+      await untilCount("q/jobs/", 1);
+      await near.kv.delete("q/state/claims/", { prefix: true });
+      await untilCount("q/jobs/", 0);
+      await worker.stop();
+      expect(seen).toEqual([
+        ["new", 1],
+        ["failed", 2],
+      ]);
+      expect(await count("")).toBe(0);
+    });
+
     test("completes a job together with its writes and its next job, and only once", async () => {
       const { near, queue, untilCount } = await setUp();
       await queue.add("first");

@@ -17,13 +17,13 @@ function applied(manifest: string): string {
 
 /** The releases by their manifest. Many have the same one, and each run takes minutes. */
 const earlier = new Map<string, readonly string[]>();
-for (const { version, commit } of upgradableReleases) {
+for (const { commit } of upgradableReleases) {
   const manifest = applied(await succeed(repositoryRoot, "git", "show", `${commit}:${example}`));
-  earlier.set(manifest, [...(earlier.get(manifest) ?? []), version]);
+  earlier.set(manifest, [...(earlier.get(manifest) ?? []), commit]);
 }
 
-for (const [old, versions] of earlier)
-  test(`the example manifest applies over that of ${versions.join(", ")}, and scales as its head says`, async () => {
+for (const [old, commits] of earlier)
+  test(`the example manifest applies over that of ${commits.join(", ")}, and scales as its head says`, async () => {
     const release = await Release.prepare();
     const { namespace } = release;
     const current = applied(readFileSync(join(repositoryRoot, example), "utf8"));

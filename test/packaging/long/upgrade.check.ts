@@ -11,7 +11,7 @@ import { tempDirForEachTest } from "../../support/vitest/fixtures.js";
 const directory = tempDirForEachTest("releases");
 
 test.each(upgradableReleases)(
-  "operators replace the archive of $version member by member, roll back, and lose nothing",
+  "operators replace the archive of $version ($commit) member by member, roll back, and lose nothing",
   async ({ commit }) => {
     const found = findCommit(commit);
     if ("missing" in found) throw new Error(found.missing);
