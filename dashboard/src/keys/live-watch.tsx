@@ -1,5 +1,6 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { pause } from "../../../src/base/timers.js";
+import { gapIn } from "../../../src/client/watch/lost-history.js";
 import { Event_EventType } from "../../../src/gen/kv.js";
 import { shownKey } from "../api/bytes.js";
 import { Code, GatewayError, hasNewToken, rpcStream } from "../api/gateway.js";
@@ -114,7 +115,11 @@ async function follow(search: Search, { signal, onEvents, onProblem }: Follower)
         const { header, events, compactRevision, canceled, cancelReason } = answer;
         if (compactRevision > 0n) {
           startRevision = compactRevision;
-          throw new GatewayError("some changes were compacted before they could be shown", Code.Unavailable);
+          const text =
+            gapIn(answer) === undefined
+              ? "some changes were compacted before they could be shown"
+              : "a restore or a failover may have lost the last changes that were shown";
+          throw new GatewayError(text, Code.Unavailable);
         }
         if (canceled)
           throw new GatewayError(cancelReason || "the member has ended the watch", Code.PermissionDenied);

@@ -60,10 +60,10 @@ export class ClusterChanges implements ChangeSource {
         // This call also waits for a leader, and renews an expired token.
         const compacted = await callWithRetries(() => compactedRevision(this.client, span.key));
         if (compacted >= position.revision) throw compactedMeanwhile(position.revision);
-        // No write has the revisions that a restore or a failover has skipped, and a watch cannot begin among them.
-        if (error instanceof WatchCanceledError && error.compactRevision !== undefined)
-          position = { revision: error.compactRevision, events: 0 };
-        if (++breaks > breaksMax) throw error;
+        // No write has the revisions that a restore or a failover has skipped, and a watch ends before them.
+        const next = (error instanceof WatchCanceledError && error.compactRevision) || 0n;
+        if (next > position.revision) position = { revision: next, events: 0 };
+        else if (++breaks > breaksMax) throw error;
       }
     }
   }

@@ -10,14 +10,7 @@ import {
 import { type BytesLike, type IntegerLike, type RangeOptions, toKeyRange } from "../bytes.js";
 import type { Connection } from "../connection/connection.js";
 import { ReconnectingStream } from "../connection/reconnecting-stream.js";
-import {
-  authProblemOf,
-  GrpcCode,
-  type QuorateClientError,
-  unsentError,
-  WatchCanceledError,
-  watchCanceled,
-} from "../errors.js";
+import { authProblemOf, GrpcCode, type QuorateClientError, unsentError, watchCanceled } from "../errors.js";
 import { upToMs } from "../jitter.js";
 import { clientLimits } from "../limits.js";
 import { timelineSource } from "../live/known-timeline.js";
@@ -26,6 +19,7 @@ import type { Received } from "../responses.js";
 import type { Kv } from "../services/kv.js";
 import type { Timelines } from "../services/timelines.js";
 import { checkOptions } from "../unknown-options.js";
+import { gapIn, historyLost } from "./lost-history.js";
 import { type ReplayConnection, replay } from "./replay.js";
 import { type HistorySource, type LostHistory, SeenHistory } from "./seen-history.js";
 import { WatchCreation, watchMethod } from "./watch-creation.js";
@@ -303,7 +297,12 @@ export class Watches {
     }
     this.live.delete(response.watchId);
     this.idOf.delete(watcher);
-    watcher.fail(watchCanceled(response));
+    const gap = gapIn(response);
+    if (gap !== undefined && watcher.skipGap(gap.last, gap.next)) {
+      // The server keeps the id of an ended watch until it is canceled.
+      this.cancel(response.watchId);
+      this.creation.request(watcher);
+    } else watcher.fail(watchCanceled(response));
   }
 
   private see({ options }: Watcher, response: WatchResponse): void {
@@ -382,11 +381,6 @@ export class Watches {
       if (!watcher.hasEnded) this.unpark(watcher);
     }, clientLimits.clientReopenPauseMsMax);
   }
-}
-
-/** The error for a lost history. The program must read its keys again, as after a compaction. */
-function historyLost(text: string, header: ResponseHeader): WatchCanceledError {
-  return new WatchCanceledError(GrpcCode.OutOfRange, text, header.revision + 1n, header, "");
 }
 
 /** Throws if the request cannot be encoded. On the stream, it would end the other watches too, again and again. */

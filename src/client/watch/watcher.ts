@@ -69,6 +69,8 @@ interface WatcherOptions extends ConnectionListener {
 export class Watcher implements AsyncIterable<WatchBatch>, AsyncDisposable {
   private next: bigint;
   private first: bigint | undefined;
+  /** The start revision, if the program may have it from a write that it has seen elsewhere. Otherwise 0. */
+  private knownRevision: bigint;
   private fragments: Received<Event>[] = [];
   private readonly backlog = new BatchQueue(sizeOf);
   private isParked = false;
@@ -84,6 +86,8 @@ export class Watcher implements AsyncIterable<WatchBatch>, AsyncDisposable {
     private readonly owner: WatcherOwner,
   ) {
     this.next = options.startRevision;
+    // The library's own watches begin after a read.
+    this.knownRevision = options.isForOneServer ? 0n : options.startRevision;
     this.stopListening = onAbort(options.signal, () => this.abort());
   }
 
@@ -170,11 +174,23 @@ export class Watcher implements AsyncIterable<WatchBatch>, AsyncDisposable {
   created(revision: bigint): void {
     // A watch without a start revision begins after the revision in the response header (etcd's watch API).
     if (this.next === 0n) this.next = revision + 1n;
+    if (this.first === undefined && revision < this.knownRevision) this.knownRevision = 0n;
     this.first ??= this.next;
     this.reconnected();
     // A new stream sends a response again as a whole if the last one broke in the middle of it.
     this.fragments = [];
     this.wake();
+  }
+
+  /**
+   * The server has ended the watch at a gap between two timelines. Moves it to `next`, the revision after the gap, unless it may
+   * have seen a lost write: one after `last`.
+   * @internal
+   */
+  skipGap(last: bigint, next: bigint): boolean {
+    if (this.next - 1n > last || this.knownRevision > last) return false;
+    this.next = next;
+    return true;
   }
 
   /** @internal A server answers. */

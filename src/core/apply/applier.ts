@@ -42,6 +42,7 @@ import {
 } from "../mvcc/requests.js";
 import type { PutResult } from "../mvcc/results.js";
 import type { MvccStore } from "../mvcc/store.js";
+import type { TxnPlan } from "../mvcc/txn-plan.js";
 import type { Replication } from "../timelines/contract.js";
 import type { AlarmKind, AlarmRecord, Alarms } from "./alarms.js";
 import type { AppliedFlags } from "./applied-flags.js";
@@ -281,11 +282,9 @@ export class Applier {
   }
 
   private *txn(identity: Identity, request: TxnRequest, isAwaited: boolean): Steps<ApplyResult> {
-    const { store, usage } = this.deps;
-    return {
-      kind: "txn",
-      txn: yield* store.txnInSteps(request, (plan) => usage.checkTxn(identity, plan), isAwaited),
-    };
+    const { store, usage, membership } = this.deps;
+    const check = (plan: TxnPlan): void => usage.checkTxn(identity, plan);
+    return { kind: "txn", txn: yield* store.txnInSteps(request, check, isAwaited, membership.hasEtcd) };
   }
 
   private grantLease(body: Uint8Array): ApplyResult {

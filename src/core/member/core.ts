@@ -27,6 +27,7 @@ import { type CoreEvent, type Effects, noEffects, type ReadTicket } from "./even
 import { ForwardedProposals } from "./forwarded-proposals.js";
 import { LeaderLeases } from "./leader-leases.js";
 import { LogCompaction, type LogReaders } from "./log-compaction.js";
+import { portableEntries } from "./portable-entries.js";
 import { isPrivate } from "./private-entries.js";
 import { ProposalQueue } from "./proposals.js";
 import { ReadTable } from "./reads.js";
@@ -116,7 +117,8 @@ export class MemberCore {
   appliedEntries(after: Index, last: Index, bytesMax: number): readonly Entry[] | undefined {
     const { log } = this.deps;
     assert(after < last && last <= this.applied, "the entries to archive are applied");
-    return after + 1 < log.firstIndex() ? undefined : log.entries(after + 1, last + 1, bytesMax);
+    if (after + 1 < log.firstIndex()) return undefined;
+    return portableEntries(log.entries(after + 1, last + 1, bytesMax), this.state);
   }
 
   /** True if entries that are not applied yet would end an etcd member. */

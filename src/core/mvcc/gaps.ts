@@ -2,8 +2,9 @@
  * Revisions that this store never gives to a write, because clients may have seen them elsewhere: a cluster that was lost had given them
  * to writes that are lost too (core/timelines/timelines.ts). So whoever names one of them has seen a lost write.
  *
- * Example: the last revision that survived is 7, and the next timeline begins at 1,000,007. A watch from revision 8 on has seen nothing
- * that is lost, and continues. One from revision 9 on has, and must read everything again.
+ * Example: the last revision that survived is 7, and the next timeline begins at 1,000,007. A watch gets the events up to 7, and then ends
+ * as after a compaction at 1,000,007. That includes a watch from 8 on: it may begin at its client's own lost write, or feed a cache whose
+ * clients have seen one.
  */
 import type { Revision } from "../../base/brand.js";
 import { storeError } from "../../base/etcd/errors.js";
@@ -46,14 +47,26 @@ export class Gaps {
     return this.list.length === 0;
   }
 
-  /** Where a watch can begin that has everything below `next`: there, or after the gap that it is in. */
-  afterLost(next: Revision): Revision {
-    return this.has(next - 1) ? this.list.find((gap) => next <= gap.next)!.next : next;
+  /** The last revision that a watch from `from` on can get; Infinity if no gap follows. */
+  lastBeforeGap(from: Revision): Revision {
+    return this.list.find(({ next }) => from < next)?.last ?? Number.POSITIVE_INFINITY;
+  }
+
+  /**
+   * The revision to compact at for a client that asks for `asked`. A number in a gap is a lost revision, or the result of "the current
+   * revision minus 10". The second meaning keeps more, so it counts. Errors: Compacted if that leaves nothing to remove.
+   */
+  compactionFor(asked: Revision): Revision {
+    const gap = this.around(asked);
+    if (gap === undefined) return asked;
+    const meant = this.writesBack(gap.next, gap.next - asked);
+    if (meant < 1) throw storeError("Compacted");
+    return meant;
   }
 
   /** The revision `count` writes before `revision`; 0 or less if there are not as many. Gaps do not count. */
   writesBack(revision: Revision, count: number): Revision {
-    // Both ends of a gap are the same state. A compaction at the lower one keeps the watches that wait there.
+    // Both ends of a gap are the same state. After a compaction at the lower one, a watch that waits there can still prove its position.
     return this.list.reduceRight(
       (found, { last, next }) => (next <= revision && found <= next ? found - (next - last) : found),
       revision - count,

@@ -34,7 +34,7 @@ import type { RangeResult } from "./range/range-result.js";
 import type { DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from "./requests.js";
 import type { DeleteRangeResult, PutResult, TxnResult } from "./results.js";
 import { Transaction } from "./transaction.js";
-import { checkPlan, checkPutTarget, planTxn, type TxnPlan } from "./txn-plan.js";
+import { checkPlan, checkPutTarget, planTxn, type TransactionSource, type TxnPlan } from "./txn-plan.js";
 import { areLong, hasLateRanges, lateTxn, rangesOf, TxnReading } from "./txn-reading.js";
 import { ValueGuess } from "./value-guess.js";
 
@@ -104,9 +104,10 @@ export class MvccStore {
     this.leftOut = new Gaps(gaps);
   }
 
-  /** The first revision, from `next` on, at which a watch can begin without a loss for its client. */
+  /** The first revision, from `next` on, at which a watch can begin. */
   watchableFrom(next: Revision): Revision {
-    return next < this.compacted ? this.compacted : this.leftOut.afterLost(next);
+    const kept = Math.max(next, this.compacted);
+    return this.leftOut.around(kept)?.next ?? kept;
   }
 
   /** Number of keys that exist now. */
@@ -147,14 +148,17 @@ export class MvccStore {
   /**
    * Errors: Compacted, FutureRev, LeaseNotFound, KeyNotFound, and what `check` throws, which sees the branches that will run.
    * After an error nothing was written. If no client awaits the result, it has no responses; errors and writes are the same.
+   * `ignoresGaps`: as etcd does (txn-gaps.ts).
    */
   *txnInSteps(
     request: TxnRequest,
     check: (plan: TxnPlan) => void = () => {},
     isAwaited = true,
+    ignoresGaps = false,
   ): Steps<TxnResult> {
-    const plan = yield* planTxn(this, request, true);
-    checkPlan(this, plan);
+    const view = ignoresGaps ? { ...this.view(), gaps: new Gaps() } : this;
+    const plan = yield* planTxn(view, request, true);
+    checkPlan(view, plan);
     check(plan);
     return yield* this.inSteps((transaction) =>
       isAwaited ? transaction.run(plan) : transaction.runWrites(plan),
@@ -166,8 +170,8 @@ export class MvccStore {
    * the result. Errors: as of `txnInSteps`.
    */
   *readTxn(request: TxnRequest): Steps<TxnResult | TxnReading> {
-    const { index, log, leased, counts, held, revision, compactedRevision, gaps, watches } = this;
-    const view = { index, log, leased, counts, held, revision, compactedRevision, gaps, watches };
+    const view = this.view();
+    const { counts, held, revision } = view;
     let hold = held.hold(revision);
     try {
       const plan = yield* this.whileHeld(hold, request, planTxn(view, request, false));
@@ -192,6 +196,12 @@ export class MvccStore {
     } finally {
       held.release(hold);
     }
+  }
+
+  /** The store at its present revision. */
+  private view(): TransactionSource {
+    const { index, log, leased, counts, held, revision, compactedRevision, gaps, watches } = this;
+    return { index, log, leased, counts, held, revision, compactedRevision, gaps, watches };
   }
 
   /** Errors: Compacted, if a compaction has waited too long for the next step. */

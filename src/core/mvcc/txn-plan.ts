@@ -11,7 +11,6 @@ import { storeError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
 import type { RevisionLog } from "./contract.js";
 import { fetchValues, readsPairs, type StoreWatches, type WriteSource } from "./fetch-values.js";
-import { hasOperandInGap } from "./gap-compares.js";
 import { checkReadable, type ReadableRevisions } from "./gaps.js";
 import type { KeyVisitor } from "./key-index/key-index.js";
 import type { KeyRevision } from "./key-index/key-revisions.js";
@@ -26,6 +25,7 @@ import {
   type RequestOp,
   type TxnRequest,
 } from "./requests.js";
+import { hasOperandInGap } from "./txn-gaps.js";
 
 /** The branch of a transaction that runs. `nested` has the plans of the transactions in it, in the order of `ops`. */
 export interface TxnPlan {
@@ -36,7 +36,7 @@ export interface TxnPlan {
 
 /**
  * Chooses the branches. All compares, also those of nested transactions, see the store as it was before the
- * whole transaction. `isLogged`: the transaction is a log entry (gap-compares.ts).
+ * whole transaction. `isLogged`: the transaction is a log entry (txn-gaps.ts).
  */
 export function* planTxn(view: TransactionSource, request: TxnRequest, isLogged: boolean): Steps<TxnPlan> {
   let succeeded = true;

@@ -18,7 +18,7 @@ import { type Caller, isCancelled, ownServer } from "../../core/auth/caller.js";
 import type { Effects } from "../../core/member/events.js";
 import { requireFeatureVersion, requireOwnProgram } from "../../core/membership/own-program.js";
 import { decodeTxnRequest } from "../../core/mvcc/codec.js";
-import { withoutGapOperands } from "../../core/mvcc/gap-compares.js";
+import { withoutGapRevisions } from "../../core/mvcc/txn-gaps.js";
 import type { ConfChange, ConfChangeV2 } from "../../core/raft/changes/conf-change.js";
 import type { PartContext } from "../context.js";
 import type { Requests } from "../contract.js";
@@ -127,7 +127,7 @@ export class MemberRequests implements Requests {
 
   private proposeTxn(canonical: Uint8Array, caller: Caller): Later<ApplyResult> {
     const { mvcc, membership } = this.deps.core.state;
-    const body = withoutGapOperands(canonical, mvcc.gaps);
+    const body = withoutGapRevisions(canonical, mvcc.gaps, "fail");
     if (!needsNesting(membership)) return this.proposeAs(RequestField.Txn, body, caller);
     const request = decodeTxnRequest(body);
     const done = new Later<ApplyResult>();

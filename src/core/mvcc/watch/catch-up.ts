@@ -45,7 +45,7 @@ interface CatchUpHost {
   park(watch: Watch): void;
   /** Called when the watch has received everything. */
   promote(watch: Watch): void;
-  /** Called when the watch needs a revision that is compacted, or has seen one that is lost (gaps.ts). */
+  /** Called when the watch needs a revision that is compacted, or has reached a gap (gaps.ts). */
   endCompacted(watch: Watch, compactRevision: Revision): void;
 }
 

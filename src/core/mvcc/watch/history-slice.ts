@@ -30,12 +30,12 @@ interface HistorySlice {
   readonly to: Revision;
 }
 
-/** Reads a slice of whole revisions from `from` on, for the watches in `index`. It ends at `last` at the latest. */
+/** Reads a slice of whole revisions from `from` on, for the watches in `index`. It ends at `last` at the latest, and before a gap. */
 export function readSlice(
   source: WatchSource,
   index: WatchIndex,
   from: Revision,
-  last = source.store.revision,
+  last = Math.min(source.store.revision, source.store.gaps.lastBeforeGap(from)),
 ): HistorySlice {
   const { store, history, eventBytesMax } = source;
   const events = new SliceEvents(store);

@@ -10,12 +10,12 @@ import { type Watch, watchedInterval } from "./watch.js";
 export const skippingKeysMax = 16;
 
 /**
- * Returns a revision from `next` on, below which the watch has no event; at most the one after the store's. It is `next` itself if the watch
+ * Returns a revision from `next` on, below which the watch has no event; at most the one after the store's, or the first one of a gap. It is `next` itself if the watch
  * has more than `keysMax` keys or many changed ones, and if it must end for a compaction or a gap.
  */
 export function nextEventRevision(store: MvccStore, watch: Watch, next: Revision, keysMax: number): Revision {
   const { revision } = store;
   if (next > revision || store.watchableFrom(next) !== next) return next;
   const first = store.index.firstChangeFrom(watchedInterval(watch), next, keysMax, skippingKeysMax);
-  return Math.min(first, revision + 1);
+  return Math.min(first, revision + 1, store.gaps.lastBeforeGap(next) + 1);
 }

@@ -68,8 +68,10 @@ export class WatchHub implements StreamHub {
       park: (watch) => this.move(watch, "parked"),
       promote: (watch) => this.move(watch, "live"),
       endCompacted: (watch, compactRevision) => {
+        const { gaps, compactedRevision } = this.store!;
+        const gap = watch.next < compactedRevision ? undefined : gaps.around(watch.next);
         this.move(watch, "ended");
-        watch.stream.sendCompacted(watch, compactRevision);
+        watch.stream.sendCompacted(watch, compactRevision, gap?.last ?? 0);
       },
     });
   }
@@ -217,7 +219,7 @@ export class WatchHub implements StreamHub {
         const next = watch.state === "live" ? Math.max(watch.next, this.delivered + 1) : watch.next;
         if (watch.state === "ended" || next <= store.agreesUpTo + 1) continue;
         this.move(watch, "ended");
-        stream.sendCompacted(watch, Math.max(next, store.revision + 1));
+        stream.sendCompacted(watch, Math.max(next, store.revision + 1), 0);
       }
     }
     this.serveFromHistory();
@@ -236,7 +238,7 @@ export class WatchHub implements StreamHub {
     // While all lagging watches are parked, only the last delivery counts: a pause builds up no debt.
     if (!this.hasWork) this.newRevisions = 0;
     this.newRevisions += source.store.revision - this.delivered;
-    // After a gap (gaps.ts), some watches have seen what is lost. Only those in history are looked at.
+    // No watch crosses a gap (gaps.ts). Those in history end there.
     if (!source.readable || source.store.gaps.isBetween(this.delivered, source.store.revision)) {
       this.serveFromHistory();
       return;

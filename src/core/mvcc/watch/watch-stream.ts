@@ -21,8 +21,11 @@ export interface WatchOutlet {
   readonly isHeld?: boolean;
   /** Events of whole revisions. With them the watch has received everything up to `revision` that it asked for. */
   events(watch: Watch, events: EncodedEvents | LongEvents, revision: Revision): boolean;
-  /** The watch has ended, because the next revision that it needs is compacted. */
-  compacted(watchId: WatchId, compactRevision: Revision): boolean;
+  /**
+   * The watch has ended, because the next revision that it needs is compacted or in a gap. `beforeGap`: the last revision before that gap,
+   * up to which the watch has received everything; 0 after a compaction.
+   */
+  compacted(watchId: WatchId, compactRevision: Revision, beforeGap: Revision): boolean;
   /** The watch has received everything up to `revision`; `noWatchId`: all watches of the stream have. */
   progress(watchId: WatchId, revision: Revision): boolean;
 }
@@ -159,8 +162,8 @@ export class WatchStream implements StreamOfWatch {
     this.isFull = !this.outlet.events(watch, events, revision);
   }
 
-  sendCompacted(watch: Watch, compactRevision: Revision): void {
-    this.isFull = !this.outlet.compacted(watch.id, compactRevision);
+  sendCompacted(watch: Watch, compactRevision: Revision, beforeGap: Revision): void {
+    this.isFull = !this.outlet.compacted(watch.id, compactRevision, beforeGap);
   }
 
   /** The hub calls this to answer a progress request, unless all watches have ended. Returns false if it is too early. */

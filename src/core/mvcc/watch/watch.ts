@@ -41,8 +41,8 @@ export interface StreamOfWatch {
   readonly parked: Set<Watch>;
   /** Sends events. The stream must not be behind. */
   sendEvents(watch: Watch, events: EncodedEvents | LongEvents, revision: Revision): void;
-  /** Reports that a compaction ended the watch. See `WatchOutlet.compacted`. */
-  sendCompacted(watch: Watch, compactRevision: Revision): void;
+  /** Reports that a compaction or a gap ended the watch. See `WatchOutlet.compacted`. */
+  sendCompacted(watch: Watch, compactRevision: Revision, beforeGap: Revision): void;
 }
 
 export class Watch {

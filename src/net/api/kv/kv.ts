@@ -26,20 +26,17 @@ import {
   isTxnSerializable,
 } from "../../../core/mvcc/checks.js";
 import {
-  decodeCompactionRequest,
   decodeDeleteRangeRequest,
   decodePutRequest,
   decodeRangeRequest,
   decodeTxnRequest,
   encodeDeleteRangeResponse,
-  encodeHeaderOnly,
   encodePutResponse,
   encodeRangeResponse,
   encodeTxnResponse,
 } from "../../../core/mvcc/codec.js";
 import type { RangeResult } from "../../../core/mvcc/range/range-result.js";
 import type {
-  CompactionRequest,
   DeleteRangeRequest,
   PutRequest,
   RangeRequest,
@@ -53,6 +50,7 @@ import { changesKeys, type NamedKeys, readsKeys } from "../call-row.js";
 import { afterReservation } from "../long-work.js";
 import { keepBytes, type ReceivedRequest } from "../received.js";
 import type { ServiceMethod, UnaryService } from "../service.js";
+import { compactMethod } from "./compact.js";
 import { deleteIfFits, deletesIn } from "./kv-delete.js";
 import { lackOfSpace, refuseForSpace } from "./quota.js";
 import {
@@ -358,27 +356,6 @@ function readOnlyTxn(
   if (isTxnSerializable(request)) return times.local("ReadonlyTxn", answer, subject);
   const confirmed = member.requests.linearize(caller);
   return confirmed.map(() => times.since(confirmed.startedMs, "ReadonlyTxn", answer, subject));
-}
-
-function compactMethod(member: Member): UnaryService<ReceivedRequest<CompactionRequest>, EncodedResponse> {
-  return {
-    kind: "unary",
-    path: "/etcdserverpb.KV/Compact",
-    json: ["kv/compaction"],
-    essential: true,
-    needs: { voter: true, caller: "admin" },
-    effect: "write",
-    recheck: "never",
-    logged: "each",
-    about: ({ message }) => ({ revision: String(message.revision) }),
-    decode: keepBytes(decodeCompactionRequest),
-    encode: passThrough,
-    handle: async ({ message, body }, caller) => {
-      const result = await member.requests.propose(RequestField.Compaction, body, caller);
-      if (message.physical) await member.upkeep.compactionFinished();
-      return encodeHeaderOnly(member.header(result.revision));
-    },
-  };
 }
 
 /** The keys that a transaction names, in all its branches. */

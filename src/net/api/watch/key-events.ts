@@ -9,7 +9,7 @@ import { storeError } from "../../../base/etcd/errors.js";
 import { limits } from "../../../base/limits.js";
 import type { EncodedEvents } from "../../../core/mvcc/watch/event-batch.js";
 import { LongEvents } from "../../../core/mvcc/watch/long-events.js";
-import { type Watch, watchMemoryBytes } from "../../../core/mvcc/watch/watch.js";
+import { type Watch, type WatchId, watchMemoryBytes } from "../../../core/mvcc/watch/watch.js";
 import type { WatchOutlet, WatchStream } from "../../../core/mvcc/watch/watch-stream.js";
 import { WatchResponse } from "../../../gen/etcdserver.js";
 import type { Event } from "../../../gen/kv.js";
@@ -26,14 +26,16 @@ export class KeyEventReader implements WatchOutlet, Disposable {
   private readonly stream: WatchStream;
   private readonly waiting: (readonly Event[] | LongEvents)[] = [];
   private readonly watches: Tally;
+  /** The watches to create, with their start revisions. The id of each is its position in `spans`, from 1 on. */
+  private readonly starts = new Map<WatchId, Revision>();
   private backlogBytes = 0;
   private failure: Error | undefined;
   private wake: () => void = () => {};
 
-  /** Reads all events from revision `from` on. */
+  /** Reads all events from revision `from` on, also beyond a gap. So the revision before it must be one that this member has had. */
   constructor(
     member: Pick<Member, "keys">,
-    spans: readonly KeySpan[],
+    private readonly spans: readonly KeySpan[],
     from: Revision,
     private readonly call: Pick<CallContext, "onCancel" | "account"> & Origin,
   ) {
@@ -42,16 +44,15 @@ export class KeyEventReader implements WatchOutlet, Disposable {
     const bytes = spans.reduce((sum, span) => sum + 2 * watchMemoryBytes(span), 0);
     this.stream = member.keys.watch(this);
     this.watches.set(bytes);
-    for (const span of spans) {
-      const made = this.stream.create({ ...span, startRevision: from, watchId: 0, options: 0 });
-      if (typeof made === "string") this.fail(storeError("RequestTooManyRequests"));
-    }
+    for (const at of spans.keys()) this.starts.set(at + 1, from);
+    this.start();
     call.onCancel(() => this.fail(new RpcStatus(StatusCode.Canceled, "context canceled")));
   }
 
   /** Waits for the next batch. A very large revision comes in several. Errors: Compacted, RpcStatus Canceled when the client is gone. */
   async next(): Promise<readonly Event[]> {
     while (true) {
+      this.start();
       if (this.failure !== undefined) throw this.failure;
       const [first] = this.waiting;
       if (first instanceof LongEvents) {
@@ -88,8 +89,10 @@ export class KeyEventReader implements WatchOutlet, Disposable {
     return this.backlogBytes < limits.keyEventsWaitingBytesMax;
   }
 
-  compacted(): boolean {
-    this.fail(storeError("Compacted"));
+  compacted(watchId: WatchId, next: Revision, beforeGap: Revision): boolean {
+    if (beforeGap === 0) this.fail(storeError("Compacted"));
+    else this.starts.set(watchId, next);
+    this.wake();
     return true;
   }
 
@@ -101,6 +104,20 @@ export class KeyEventReader implements WatchOutlet, Disposable {
     finish(this.stream.close());
     this.watches.set(0);
     for (const each of this.waiting) if (each instanceof LongEvents) each.close();
+  }
+
+  private start(): void {
+    for (const [watchId, startRevision] of this.starts) {
+      this.stream.cancel(watchId);
+      const made = this.stream.create({
+        ...this.spans[Number(watchId) - 1]!,
+        startRevision,
+        watchId,
+        options: 0,
+      });
+      if (typeof made === "string") this.fail(storeError("RequestTooManyRequests"));
+    }
+    this.starts.clear();
   }
 
   private fail(reason: Error): void {

@@ -252,8 +252,8 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
   }
 
   /** As in etcd, the answer after a compaction has neither a revision nor a reason. */
-  compacted(watchId: WatchId, compactRevision: Revision): boolean {
-    return this.answer({ watchId, canceled: true, compactRevision }, 0);
+  compacted(watchId: WatchId, compactRevision: Revision, beforeGap: Revision): boolean {
+    return this.answer({ watchId, canceled: true, compactRevision }, beforeGap);
   }
 
   progress(watchId: WatchId, revision: Revision): boolean {

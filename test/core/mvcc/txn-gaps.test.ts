@@ -5,12 +5,13 @@ import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { canonicalRequest } from "../../../src/core/apply/canonical-request.js";
 import { RequestField } from "../../../src/core/apply/raft-request.js";
 import { decodeTxnRequest } from "../../../src/core/mvcc/codec.js";
-import { withoutGapOperands } from "../../../src/core/mvcc/gap-compares.js";
 import type { TxnResult } from "../../../src/core/mvcc/results.js";
+import { withoutGapRevisions } from "../../../src/core/mvcc/txn-gaps.js";
 import {
   Compare,
   Compare_CompareResult,
   Compare_CompareTarget,
+  RangeRequest,
   TxnRequest,
 } from "../../../src/gen/etcdserver.js";
 import { freshStore, put } from "../../support/fakes/mvcc.js";
@@ -33,7 +34,8 @@ function resultsOf({ succeeded, responses: [nested] }: TxnResult): readonly unkn
   return [succeeded, nested?.kind === "txn" && nested.result.succeeded];
 }
 
-const applied = (entry: Uint8Array) => resultsOf(finish(store.txnInSteps(decodeTxnRequest(entry))));
+const applied = (entry: Uint8Array, ignoresGaps = false) =>
+  resultsOf(finish(store.txnInSteps(decodeTxnRequest(entry), undefined, true, ignoresGaps)));
 
 test.each([
   [Compare_CompareTarget.MOD, "modRevision"],
@@ -61,8 +63,9 @@ test.each([
             result,
             targetUnion,
           });
-          const entry = withoutGapOperands(txn, store.gaps);
+          const entry = withoutGapRevisions(txn, store.gaps, "fail");
           expect(applied(entry), `${key} ${result} ${operand}`).toEqual(expected);
+          for (const logged of [entry, txn]) expect(applied(logged, true), "beside etcd").toEqual(expected);
           const read = store.readTxn({ ...decodeTxnRequest(txn), success: [], failure: [] });
           expect(finish(read)).toMatchObject({ succeeded: expected[0] });
           expect(canonicalRequest(RequestField.Txn, entry)).toBe(entry);
@@ -80,4 +83,23 @@ test("an entry that release 0.2 has logged keeps its effect", () => {
     targetUnion,
   });
   expect(applied(entry)).toEqual([false, false]);
+});
+
+test("a read in a gap fails everywhere if we propose it, and nowhere if etcd does", () => {
+  const value = newMessage(RangeRequest, { key: Buffer.from("a"), revision: 3n });
+  const inner = {
+    compare: [],
+    success: [{ request: { $case: "requestRange", value } } as const],
+    failure: [],
+  };
+  const txn = TxnRequest.encode({
+    ...inner,
+    success: [{ request: { $case: "requestTxn", value: inner } }],
+  }).finish();
+  const ours = withoutGapRevisions(txn, store.gaps, "fail");
+  expect(canonicalRequest(RequestField.Txn, ours)).toBe(ours);
+  for (const ignoresGaps of [false, true]) expect(() => applied(ours, ignoresGaps)).toThrow("Compacted");
+  expect(applied(txn, true)).toEqual([true, true]);
+  expect(applied(withoutGapRevisions(txn, store.gaps, "succeed")), "at a standby").toEqual([true, true]);
+  expect(() => applied(txn), "as an earlier release has logged it").toThrow("Compacted");
 });
