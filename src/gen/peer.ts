@@ -209,13 +209,11 @@ export interface WaitingResponse {
 export interface InitialState {
   waitReason: string;
   backup: string;
-  revisionBump: bigint;
 }
 
 export interface Agreement {
   dataIds: string[];
   backup: string;
-  revisionBump: bigint;
 }
 
 export interface CallerKeyRequest {
@@ -2033,7 +2031,7 @@ export const WaitingResponse: MessageFns<WaitingResponse> = {
 };
 
 function createBaseInitialState(): InitialState {
-  return { waitReason: "", backup: "", revisionBump: 0n };
+  return { waitReason: "", backup: "" };
 }
 
 export const InitialState: MessageFns<InitialState> = {
@@ -2043,12 +2041,6 @@ export const InitialState: MessageFns<InitialState> = {
     }
     if (message.backup !== "") {
       writer.uint32(18).string(message.backup);
-    }
-    if (message.revisionBump !== 0n) {
-      if (BigInt.asIntN(64, message.revisionBump) !== message.revisionBump) {
-        throw new globalThis.Error("value provided for field message.revisionBump of type int64 too large");
-      }
-      writer.uint32(24).int64(message.revisionBump);
     }
     return writer;
   },
@@ -2082,14 +2074,6 @@ export const InitialState: MessageFns<InitialState> = {
             message.backup = reader.string();
             continue;
           }
-          case 3: {
-            if (tag !== 24) {
-              break;
-            }
-
-            message.revisionBump = reader.int64() as bigint;
-            continue;
-          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2104,7 +2088,7 @@ export const InitialState: MessageFns<InitialState> = {
 };
 
 function createBaseAgreement(): Agreement {
-  return { dataIds: [], backup: "", revisionBump: 0n };
+  return { dataIds: [], backup: "" };
 }
 
 export const Agreement: MessageFns<Agreement> = {
@@ -2114,12 +2098,6 @@ export const Agreement: MessageFns<Agreement> = {
     }
     if (message.backup !== "") {
       writer.uint32(18).string(message.backup);
-    }
-    if (message.revisionBump !== 0n) {
-      if (BigInt.asIntN(64, message.revisionBump) !== message.revisionBump) {
-        throw new globalThis.Error("value provided for field message.revisionBump of type int64 too large");
-      }
-      writer.uint32(24).int64(message.revisionBump);
     }
     return writer;
   },
@@ -2151,14 +2129,6 @@ export const Agreement: MessageFns<Agreement> = {
             }
 
             message.backup = reader.string();
-            continue;
-          }
-          case 3: {
-            if (tag !== 24) {
-              break;
-            }
-
-            message.revisionBump = reader.int64() as bigint;
             continue;
           }
         }

@@ -508,7 +508,11 @@ export interface StoreHistory {
    * series of backups that the standby has read. Older stores lack both, so no log entry may depend on them.
    */
   sourceId?: string | undefined;
-  series?: string | undefined;
+  series?:
+    | string
+    | undefined;
+  /** Set by a restore whose timeline has not begun: the highest revision that it knows of. The first leader begins it (TimelineStarted). */
+  usedRevision?: bigint | undefined;
 }
 
 export interface StandbyTokenUserRequest {
@@ -875,7 +879,7 @@ export interface ForgottenSite {
   isListed: boolean;
 }
 
-/** A primary continues above the diverged writes of the other side of a split brain. */
+/** A primary begins a timeline: after a restore or a forced start, or above the diverged writes of the other side of a split brain. */
 export interface TimelineStarted {
   /** See Promotion. */
   history: string;
@@ -4767,6 +4771,7 @@ function createBaseStoreHistory(): StoreHistory {
     isProvisional: undefined,
     sourceId: undefined,
     series: undefined,
+    usedRevision: undefined,
   };
 }
 
@@ -4801,6 +4806,12 @@ export const StoreHistory: MessageFns<StoreHistory> = {
     }
     if (message.series !== undefined) {
       writer.uint32(58).string(message.series);
+    }
+    if (message.usedRevision !== undefined) {
+      if (BigInt.asIntN(64, message.usedRevision) !== message.usedRevision) {
+        throw new globalThis.Error("value provided for field message.usedRevision of type int64 too large");
+      }
+      writer.uint32(64).int64(message.usedRevision);
     }
     return writer;
   },
@@ -4872,6 +4883,14 @@ export const StoreHistory: MessageFns<StoreHistory> = {
             }
 
             message.series = reader.string();
+            continue;
+          }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.usedRevision = reader.int64() as bigint;
             continue;
           }
         }

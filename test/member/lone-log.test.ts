@@ -10,13 +10,15 @@ import {
 import { encodeConfChangeV2, entryConfChange } from "../../src/core/raft/codec.js";
 import { MemoryLog } from "../../src/core/raft/log-store.js";
 import { type Entry, EntryType, emptyConfState } from "../../src/core/raft/types.js";
-import { forcedTimelineEntries } from "../../src/core/timelines/forced-timeline.js";
+import { forcedTimelineEntries } from "../../src/core/timelines/timeline-start.js";
 import { PlaceEntry, SiteEntry } from "../../src/gen/quorate.js";
 import { loneLog } from "../../src/member/start/lone-log.js";
 import { testMemory } from "../support/fakes/test-memory.js";
 
 const empty = new Uint8Array(0);
-const timeline = { hasId: false, nextId: "", parentId: "", revision: 7, isReadOnly: true };
+/** A thousand seconds after the floor of revisions and terms began. */
+const nowMs = Date.parse("2026-01-01T00:16:40Z");
+const timeline = { hasId: false, nextId: "", parentId: "", revision: 7, nowMs, isReadOnly: true };
 const normal = (index: number): Entry => ({ term: 2, index, type: EntryType.Normal, data: empty });
 
 test("all members are removed that the log names, and no entry of its log is dropped", () => {
@@ -33,7 +35,7 @@ test("all members are removed that the log names, and no entry of its log is dro
   log.setHardState({ term: 3, vote: 1n, commit: 4 });
   const confState = { ...emptyConfState, voters: [1n, 2n], learners: [5n] };
   const lone = loneLog(log, { memberId: 1n, applied: 2, confState, timeline });
-  expect(lone.hardState).toEqual({ term: 3, vote: 1n, commit: 10 });
+  expect(lone.hardState).toEqual({ term: 10_000, vote: 0n, commit: 10 });
   // The first leaves the joint configuration, in which no single change is allowed.
   expect(lone.entries.map(({ index, term }) => [index, term])).toEqual([6, 7, 8, 9, 10].map((at) => [at, 3]));
   const changes = lone.entries.map((entry) => toConfChangeV2(entryConfChange(entry)!).changes);
@@ -76,15 +78,20 @@ const promotion = encodeRaftRequest({
 });
 
 test.each([
-  ["has paused for a switchover", true, [], 7],
-  ["lacks a promotion", true, [promotion], 3e13],
-  ["lacks an earlier force", false, forcedTimelineEntries({ id: "b", lastRevision: 7 }), 1e8 + 7],
-])("the revisions of lost writes are skipped if the store %s", (_what, isReadOnly, unapplied, reached) => {
+  ["has paused for a switchover", true, [], 1e9],
+  ["lacks a promotion", true, [promotion], 3e13 + 1 + 3.6e9],
+  [
+    "lacks an earlier force",
+    false,
+    forcedTimelineEntries({ id: "b", usedRevision: 7 }, nowMs),
+    1e9 + 3 + 3.6e9,
+  ],
+])("the revisions of lost writes are skipped if the store %s", (_what, isReadOnly, unapplied, first) => {
   const log = new MemoryLog(testMemory.pool);
   log.append([normal(1), ...unapplied.map((data, at) => ({ ...normal(2 + at), data }))]);
   const stored = { memberId: 1n, applied: 1, confState: { ...emptyConfState, voters: [1n, 2n] } };
   const { entries } = loneLog(log, { ...stored, timeline: { ...timeline, hasId: true, isReadOnly } });
   expect(SiteEntry.decode(decodeRaftRequest(entries.at(-1)!.data).body).step).toMatchObject({
-    value: { firstRevision: BigInt(reached + unapplied.length + 1e8) },
+    value: { firstRevision: BigInt(first) },
   });
 });

@@ -8,11 +8,6 @@ import { checkPlan, folderOf, type Host, type Plan, parseHost } from "./plan.js"
 import { backupKeyFile, newTag } from "./secrets.js";
 import { setSetting, settingIn } from "./settings.js";
 
-/** More than the writes that a restore loses. It doubles with each restore, because the next one may go back beyond all before it. */
-const firstBump = 1e9;
-/** A store could not take the bumps of many more rehearsals. */
-const doublingsMax = 12;
-
 /** Errors: CliFailure. */
 export function planRestore({ flags, positional }: CommandContext, draft: Draft, plan: Plan): Plan {
   const from = flags.isGiven("from") ? flags.text("from") : backupsOf(draft, plan);
@@ -22,15 +17,13 @@ export function planRestore({ flags, positional }: CommandContext, draft: Draft,
     throw badArguments("--from takes s3://bucket/prefix, or an absolute path on the first host");
   if (!flags.isGiven("from") && plan.backups !== undefined) draft.read(backupKeyFile);
   const until = targetOf(flags);
-  const usualBump = firstBump * 2 ** Math.min(plan.generations.length, doublingsMax);
-  const bump = flags.isGiven("bump-revision") ? flags.int("bump-revision") : usualBump;
-  if (bump < 1) throw badArguments("--bump-revision must be at least 1");
+  const bump = flags.isGiven("bump-revision") ? flags.int("bump-revision") : undefined;
+  if (bump !== undefined && bump < 1) throw badArguments("--bump-revision must be at least 1");
   const source = [
     from,
     ...(until.kind === "revision" ? [`--to-revision=${until.revision}`] : []),
     ...(until.kind === "time" ? [`--to-time=${new Date(until.timeMs).toISOString()}`] : []),
-    `--bump-revision=${bump}`,
-    "--mark-compacted",
+    ...(bump === undefined ? [] : [`--bump-revision=${bump}`, "--mark-compacted"]),
   ];
   const hosts: Host[] = [];
   for (const text of positional)

@@ -1,6 +1,6 @@
 /** Options of a `RaftNode`. They do not change after the start. */
 import { assert } from "../../base/assert.js";
-import type { Index, MemberId } from "../../base/brand.js";
+import type { Index, MemberId, Term } from "../../base/brand.js";
 import type { Random } from "../../base/prng.js";
 import type { MemoryLog } from "./log-store.js";
 import { isLocalTarget } from "./message.js";
@@ -52,6 +52,10 @@ export interface RaftConfig {
    * `commitHeld`. Meanwhile the members can prepare it (`RaftLog.decided`), and reads do not wait for it.
    */
   readonly mayCommit?: ((entry: Entry) => boolean) | undefined;
+  /** The lowest term in which this member campaigns. Raft needs only that terms rise, not that they rise by one. */
+  readonly termMin?: (() => Term) | undefined;
+  /** The data of a new leader's first entry, which stands before all proposals of its term. Undefined: none, as in etcd-raft. */
+  readonly openingData?: (() => Uint8Array | undefined) | undefined;
   readonly random: Random;
   /** Receives a log line for each role change, election, configuration change and snapshot; not for normal traffic. */
   readonly trace?: ((text: string) => void) | undefined;

@@ -45,7 +45,7 @@ export function becomeFollower(state: RaftState, term: Term, leader: MemberId): 
 
 export function becomeCandidate(state: RaftState): void {
   assert(state.role !== "leader", "a leader does not start an election");
-  reset(state, state.term + 1, "candidate");
+  reset(state, Math.max(state.term + 1, state.config.termMin?.() ?? 0), "candidate");
   state.vote = state.id;
   state.trace(() => `became candidate at term ${state.term}`);
 }
@@ -69,8 +69,9 @@ export function becomeLeader(state: RaftState): void {
   own.recentActive = true;
   // The end of the log may contain a membership change. Waiting until all of it is applied is cheaper than a search.
   state.leadership.pendingConfIndex = state.log.lastIndex();
-  // A leader can commit only with an entry of its own term, so it appends an empty one now. Raft thesis, section 3.6.2.
-  const appended = appendProposals(state, [{ type: EntryType.Normal, data: emptyBytes }]);
-  assert(appended, "an entry without data is always accepted");
+  // A leader can commit only with an entry of its own term, so it appends one now. Raft thesis, section 3.6.2.
+  const data = state.config.openingData?.() ?? emptyBytes;
+  const appended = appendProposals(state, [{ type: EntryType.Normal, data }]);
+  assert(appended, "the first entry of a term is always accepted");
   state.trace(() => `became leader at term ${state.term}`);
 }

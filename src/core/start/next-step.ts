@@ -289,7 +289,6 @@ function towardsBootstrap({ initialMembers }: Policy, { self, answers, initial, 
   const agreement = {
     dataIds: all.map(({ dataId }) => dataId),
     backup: states[0]!.backup,
-    revisionBump: Math.max(...states.map(({ revisionBump }) => revisionBump)),
   };
   const isOneState = states.every(({ backup }) => backup === agreement.backup);
   const outdated = all.filter(

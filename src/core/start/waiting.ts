@@ -8,10 +8,9 @@ export interface InitialState {
   readonly waitReason: string;
   /** Identifies the state to restore; "" for an empty store. */
   readonly backup: string;
-  readonly revisionBump: number;
 }
 
-export const emptyState: InitialState = { waitReason: "", backup: "", revisionBump: 0 };
+export const emptyState: InitialState = { waitReason: "", backup: "" };
 
 /** All that the initial members must have in common. The cluster id is its hash. */
 export interface Agreement extends Omit<InitialState, "waitReason"> {
@@ -19,8 +18,9 @@ export interface Agreement extends Omit<InitialState, "waitReason"> {
   readonly dataIds: readonly string[];
 }
 
-export function agreementText({ dataIds, backup, revisionBump }: Agreement): string {
-  return JSON.stringify([dataIds, backup, revisionBump]);
+export function agreementText({ dataIds, backup }: Agreement): string {
+  // Members of all releases must derive the same cluster id, and earlier ones have a revision bump here.
+  return JSON.stringify([dataIds, backup, 0]);
 }
 
 export interface WaitingProcess {

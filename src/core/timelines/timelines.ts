@@ -9,7 +9,7 @@
  *           └── b: 1,000,007 ──  (a, 9) has diverged from it; their last common revision is 7.
  *
  * A failover, a switchover, a restore and --force-new-cluster each start a timeline. The list is stored with the replication role
- * (core/timelines/record.ts). A first or restored timeline gets its id through the log (member/cluster/timelines.ts).
+ * (core/timelines/record.ts). Each timeline gets its id through the log (timeline-start.ts, member/cluster/timelines.ts).
  *
  * Caveat: a copy of a data directory includes its timeline. Copying one back is a restore that nothing here can see.
  */
@@ -106,9 +106,13 @@ export function newTimeline(id: string, firstRevision: Revision = 0): Timeline {
   return { id, lastRevision: 0n, endedMs: 0n, firstRevision: BigInt(firstRevision) };
 }
 
-/** Ends the current timeline at the history's revision, and starts `next`. `endedMs`: of the last write; 0 if it is unknown. */
+/**
+ * Ends the current timeline at the history's revision, and starts `next`. That replaces a restored timeline which has not begun
+ * (timeline-start.ts). `endedMs`: of the last write; 0 if it is unknown.
+ */
 export function branch({ timelines, revision }: History, next: Timeline, endedMs: EpochMs): Timeline[] {
   assert(next.firstRevision === 0n || next.firstRevision > revision, "a timeline starts above its parent");
+  if (timelines.at(-1)?.usedRevision !== undefined) return [...timelines.slice(0, -1), next];
   const ended = timelines
     .slice(-1)
     .map((last) => ({ ...last, lastRevision: BigInt(revision), endedMs: BigInt(endedMs) }));

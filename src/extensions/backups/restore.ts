@@ -39,7 +39,7 @@ interface RestoreResult extends RestoredCluster, RestorePoint, Pick<ReplayResult
   readonly rough: RoughInterval | undefined;
 }
 
-export interface FoundRestore extends Pick<FoundState, "warning" | "highestRevision"> {
+export interface FoundRestore extends Pick<FoundState, "warning"> {
   /** Equal for all who would restore the same state. */
   readonly id: string;
   /** How far the log was followed: for the newest state, its end. */
@@ -84,13 +84,12 @@ export async function findRestore(
   using archive = await openArchive(directory, options);
   const found = await findState(archive, until, clock.nowMs(), choice);
   if (options.readsObjects) for await (const _ of found.batches(archive));
-  const { snapshot, index, revision, timeMs, warning, highestRevision } = found;
+  const { snapshot, index, revision, timeMs, warning } = found;
   return {
     id: `${basename(snapshot)} ${index}`,
     revision,
     timeMs,
     warning,
-    highestRevision,
     async restore(member) {
       using reopened = await openArchive(directory, options);
       return await restoreState(reopened, found, member, { ...options, until });
@@ -104,7 +103,7 @@ async function restoreState(
   member: RestoreFlags,
   { until, logger, checksHashes = false }: RestoreOptions & { readonly until: RestoreTarget },
 ): Promise<RestoreResult> {
-  const { snapshot, files, warning } = found;
+  const { snapshot, files, warning, highestRevision } = found;
   logger.info(caller, "found a backup", { path: snapshot });
   if (warning !== undefined) logger.warn(caller, "the log ends early", { reason: warning });
   const watch = transferProgress("fetching the snapshot", { clock, logger });
@@ -117,17 +116,21 @@ async function restoreState(
     if (interval.to.revision >= (rough?.to.revision ?? 0)) rough = interval;
   };
   try {
-    const cluster = await restoreMember(open, member, async (store, snapshotRecord) => {
-      isReplaying = true;
-      const batches = reported(found.batches(archive, onRough), found.revision, logger);
-      const replayed = await replayLog(store, batches, { until, snapshotRecord, checksHashes }, clock);
-      verified = replayed.verified;
-      timeMs = replayed.timeMs ?? timeMs;
-      const advice = "later writes are in the backups of the cluster that took over";
-      if (!replayed.wasPrimary)
-        logger.warn(caller, "the cluster was no longer the primary in this state", { advice });
-      return replayed.lastIndex;
-    });
+    const cluster = await restoreMember(
+      open,
+      { ...member, highestRevision },
+      async (store, snapshotRecord) => {
+        isReplaying = true;
+        const batches = reported(found.batches(archive, onRough), found.revision, logger);
+        const replayed = await replayLog(store, batches, { until, snapshotRecord, checksHashes }, clock);
+        verified = replayed.verified;
+        timeMs = replayed.timeMs ?? timeMs;
+        const advice = "later writes are in the backups of the cluster that took over";
+        if (!replayed.wasPrimary)
+          logger.warn(caller, "the cluster was no longer the primary in this state", { advice });
+        return replayed.lastIndex;
+      },
+    );
     const restored = { ...cluster, timeMs, verified, rough };
     announce(restored, logger);
     return restored;

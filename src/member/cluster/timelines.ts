@@ -1,6 +1,6 @@
 /**
- * Draws the id of a timeline that no failover has started: a cluster's first one, and the one after a restore. The id goes through the
- * log, so all members agree on it, and two restores of one file differ. Of concurrent proposals, the first one applied wins.
+ * Draws the id of a timeline that no entry has started: a cluster's first one, and the one after a restore with --bump-revision. The id goes
+ * through the log, so all members agree on it, and two restores of one file differ. Of concurrent proposals, the first one applied wins.
  *
  * A first timeline is named on demand, so a cluster that only serves etcd's API, without backups, has only etcd's entries in its log.
  */

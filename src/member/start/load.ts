@@ -51,8 +51,9 @@ export async function loadState(
       const applied = store.durableApplied.index;
       const [nextId, parentId] = [unpromotedId(randomId(ports.random)), unpromotedId(randomId(ports.random))];
       const { timelines, isReadOnly } = state.replication;
-      const { revision } = state.mvcc;
-      const timeline = { hasId: timelines.length > 0, nextId, parentId, revision, isReadOnly };
+      const revision = Math.max(state.mvcc.revision, Number(timelines.at(-1)?.usedRevision ?? 0n));
+      const nowMs = ports.clock.nowMs();
+      const timeline = { hasId: timelines.length > 0, nextId, parentId, revision, nowMs, isReadOnly };
       const lone = loneLog(memoryLog, { ...opened.identity, applied, confState, timeline, peerUrls });
       opened.knownPeers.noteForced(nextId);
       // After a crash, a forced log without its forced id would look diverged to the old members, and they would not join.

@@ -3,10 +3,11 @@
  * others, as if they had agreed. All entries of the log count as committed. etcd drops those that this member did not know to be
  * committed, and with them the last acknowledged writes.
  *
- * Writes that only the other members had are lost, and clients may have seen their revisions. So a new timeline starts above them.
+ * Writes that only the other members had are lost, and clients may have seen their revisions. So a new timeline starts above them. An only
+ * member has lost writes too if its data directory is an old copy, which nothing here can see.
  */
 
-import type { Index, MemberId, Revision } from "../../base/brand.js";
+import type { EpochMs, Index, MemberId, Revision } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { encodeChangeContext } from "../../core/membership/member-record.js";
 import type { LogAppend } from "../../core/ports/durable-log.js";
@@ -20,8 +21,9 @@ import { encodeConfChange, entryConfChange } from "../../core/raft/codec.js";
 import type { MemoryLog } from "../../core/raft/log-store.js";
 import { type ConfState, type Entry, EntryType, type HardState } from "../../core/raft/types.js";
 import { ReasonError, reason } from "../../core/start/reasons.js";
-import { forcedTimelineEntries } from "../../core/timelines/forced-timeline.js";
+import { firstUnusedTerm } from "../../core/timelines/first-revision.js";
 import { firstRevisionOf, isRoleEntry } from "../../core/timelines/store-entries.js";
+import { forcedTimelineEntries } from "../../core/timelines/timeline-start.js";
 
 interface LoneLogOptions {
   readonly memberId: MemberId;
@@ -34,7 +36,9 @@ interface LoneLogOptions {
     /** Two random ids. The second one names the store's timeline, if need be. */
     readonly nextId: string;
     readonly parentId: string;
+    /** That of the store, or a higher one that its restore has known of. */
     readonly revision: Revision;
+    readonly nowMs: EpochMs;
     /** A read-only cluster gets its ids from the primary. */
     readonly isReadOnly: boolean;
   };
@@ -76,28 +80,28 @@ export function loneLog(
     const update = { ...promotion, peerUrls, isPromote: false };
     change(ConfChangeType.UpdateNode, memberId, encodeChangeContext(memberId, update));
   }
-  for (const data of timelineEntries(log, { applied, timeline }, ids.length > 1)) add(EntryType.Normal, data);
-  return { entries, hardState: { ...hardState, commit: last + entries.length } };
+  for (const data of timelineEntries(log, { applied, timeline })) add(EntryType.Normal, data);
+  const nextTerm = Math.max(term + 1, firstUnusedTerm(timeline.nowMs));
+  return { entries, hardState: { term: nextTerm, vote: 0n, commit: last + entries.length } };
 }
 
 /** The store may lack the end of the log, which can name a timeline, end a pause, or start a timeline far above the store's revision. */
 function timelineEntries(
   log: Entries,
   { applied, timeline }: Pick<LoneLogOptions, "applied" | "timeline">,
-  hadOthers: boolean,
 ): readonly Uint8Array[] {
   const last = log.lastIndex();
   const roleEntries: Entry[] = [];
   for (let index = applied + 1; index <= last; index++)
     if (isRoleEntry(log.entry(index))) roleEntries.push(log.entry(index));
   const hasId = timeline.hasId || roleEntries.length > 0;
-  if (!hasId && (timeline.isReadOnly || !hadOthers)) return [];
+  if (!hasId && timeline.isReadOnly) return [];
   const starts = roleEntries.flatMap((entry) => firstRevisionOf(entry) ?? []);
-  // An only member has lost nothing. Each other entry takes at most one revision.
-  const lastRevision = hadOthers ? Math.max(timeline.revision, ...starts) + last - applied : undefined;
+  // Each other entry takes at most one revision.
+  const usedRevision = Math.max(timeline.revision, ...starts) + last - applied;
   // A drill's promotion leaves its timeline without an id.
   const parentId = !hasId || starts.length > 0 ? timeline.parentId : undefined;
-  return forcedTimelineEntries({ id: timeline.nextId, lastRevision, parentId });
+  return forcedTimelineEntries({ id: timeline.nextId, usedRevision, parentId }, timeline.nowMs);
 }
 
 /** All members that the log names. Some may have been removed again: to remove them twice changes nothing. */

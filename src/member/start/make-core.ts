@@ -5,13 +5,17 @@ import { draw48Bits } from "../../base/prng.js";
 import { MemberCore } from "../../core/member/core.js";
 import type { CoreDeps } from "../../core/member/core-deps.js";
 import { RaftNode } from "../../core/raft/node.js";
+import { firstUnusedTerm } from "../../core/timelines/first-revision.js";
+import { unpromotedId } from "../../core/timelines/precedence.js";
+import { restoredTimelineEntry } from "../../core/timelines/timeline-start.js";
+import { randomId } from "../cluster/timelines.js";
 import type { MemberPorts } from "../ports.js";
 import type { AssembleOptions, MemberIdentity } from "../settings.js";
 import type { LoadedState } from "./load.js";
 
 export function makeCore(
   options: AssembleOptions & MemberIdentity,
-  { store, random, logger, observer, memory: { shares } }: MemberPorts,
+  { store, clock, random, logger, observer, memory: { shares } }: MemberPorts,
   { memoryLog, state }: LoadedState,
   asked: Pick<CoreDeps, "mayApply" | "awaited" | "carriesEntries" | "givenUp" | "admitAppend">,
 ): MemberCore {
@@ -34,6 +38,14 @@ export function makeCore(
     bindForwardedProposals: true,
     quietNotices: true,
     earlyCommit: true,
+    // Until its timeline has an id, a restored cluster has the terms of a new one.
+    termMin: () =>
+      core.state.replication.timelines.at(-1)?.isProvisional ? firstUnusedTerm(clock.nowMs()) : 0,
+    openingData: () => {
+      const { replication, mvcc } = core.state;
+      const history = { timelines: replication.timelines, revision: mvcc.revision };
+      return restoredTimelineEntry(history, () => unpromotedId(randomId(random)), clock.nowMs());
+    },
     random,
     trace: (text) => logger.info("raft", text),
   });

@@ -204,10 +204,7 @@ export class StartLoop {
       ...emptyState,
       waitReason: `the backups cannot be used: ${error.message.replaceAll("\n", "")}`,
     }));
-    const known = this.record.state;
-    // The bump grows with the time, and others may have agreed on the known one.
-    if (known?.backup !== state.backup || known.waitReason !== state.waitReason)
-      this.record = { ...this.record, state };
+    this.record = { ...this.record, state };
     this.stateReadMs = this.ports.clock.monotonicMs();
   }
 

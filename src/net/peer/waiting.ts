@@ -45,23 +45,14 @@ export async function askProcess(
   }
 }
 
-function encode({ state, agreement, ...same }: WaitingProcess): Uint8Array {
+function encode({ agreement, ...same }: WaitingProcess): Uint8Array {
   return WaitingResponse.encode({
     ...same,
-    state: state && { ...state, revisionBump: BigInt(state.revisionBump) },
-    agreement: agreement && {
-      dataIds: [...agreement.dataIds],
-      backup: agreement.backup,
-      revisionBump: BigInt(agreement.revisionBump),
-    },
+    agreement: agreement && { dataIds: [...agreement.dataIds], backup: agreement.backup },
   }).finish();
 }
 
 function decode(bytes: Uint8Array): WaitingProcess {
   const { state, agreement, ...same } = WaitingResponse.decode(bytes);
-  return {
-    ...same,
-    state: state && { ...state, revisionBump: Number(state.revisionBump) },
-    agreement: agreement && { ...agreement, revisionBump: Number(agreement.revisionBump) },
-  };
+  return { ...same, state, agreement };
 }

@@ -83,14 +83,11 @@ export async function restoreMember(
         return { ...begin, replayedIndex, revision: decodeNumber(opened.getState(revisionKey), 1) };
       },
     );
-    flags.checkRevision?.(snapshotRecord.revision);
+    const { revisionBump: bump, highestRevision = 0 } = flags;
+    checkBump(bump, snapshotRecord.revision, highestRevision);
     const dataId = flags.dataId ?? newDataId();
     const backupId = backupIdOf(snapshotRecord, flags);
-    const timeline = {
-      id: `restored-${backupId}`,
-      bump: flags.revisionBump,
-      keepsHistory: flags.keepsHistory,
-    };
+    const timeline = { id: `restored-${backupId}`, bump, highestRevision };
     await withClosedStore(store, silentLogger, (opened) => startTimeline(opened, snapshotRecord, timeline));
     writeLineage(unfinished, { dataId, backupId, replayedIndex, inLog: true, known: {} });
     keepEtcdOut(unfinished);
@@ -103,6 +100,15 @@ export async function restoreMember(
     if (isNew) await rmdir(dataDir).catch(() => {});
     throw error;
   }
+}
+
+/** A bump that reuses revisions would hide the restore from etcd's clients, and let fencing tokens fall. Errors: ConfigError. */
+function checkBump(bump: number | undefined, restored: Revision, highest: Revision): void {
+  if (!bump || restored + bump > highest) return;
+  throw new ConfigError(
+    `--bump-revision ${bump} is too small: the restored state has revision ${restored}, and the backups reach revision ${highest}, ` +
+      "so clients would keep stale data. Restore all members without --bump-revision and --mark-compacted",
+  );
 }
 
 async function withFetched<Result>(
@@ -150,9 +156,9 @@ async function resolveHost(host: string): Promise<readonly string[]> {
 /** The same for all members that are restored from one backup with the same command. */
 function backupIdOf(
   { content, revision }: RestoredSnapshotRecord & { readonly revision: Revision },
-  { revisionBump, keepsHistory }: RestoreFlags,
+  { revisionBump }: RestoreFlags,
 ): string {
-  const parts = [content, revision, revisionBump, ...(keepsHistory ? ["history"] : [])].join(" ");
+  const parts = [content, revision, revisionBump ?? "no bump"].join(" ");
   return createHash("sha256").update(parts).digest("hex").slice(0, 16);
 }
 

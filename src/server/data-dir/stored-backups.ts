@@ -34,16 +34,14 @@ export interface RestoreFlags {
   readonly initialCluster: string;
   readonly initialClusterToken: string;
   readonly advertisePeerUrls: readonly string[];
-  /** Added to the revision. 0: the revision stays, with its history. */
-  readonly revisionBump: number;
-  /** True if the revisions before the bump stay readable. By default, they count as compacted. */
-  readonly keepsHistory?: boolean;
+  /** Added to the revision; 0: the revision stays, with its history. Without it, the restored cluster chooses the revision. */
+  readonly revisionBump?: number | undefined;
+  /** The highest revision in the backups. Absent for a snapshot file. */
+  readonly highestRevision?: Revision;
   readonly skipHashCheck: boolean;
   /** Both ids are given for members that have agreed on their ids. */
   readonly clusterId?: ClusterId;
   readonly dataId?: string;
   /** Gets the standbys and primaries that the restored state names. It throws to abandon the restore. */
   readonly checkSites?: (sites: readonly string[]) => void;
-  /** Gets the restored revision, before any bump. It throws to abandon the restore. */
-  readonly checkRevision?: (revision: Revision) => void;
 }

@@ -118,7 +118,7 @@ async function runLoop(
     isForcing ? { ...disk, origin: logged.origin } : disk,
     {
       ...host,
-      ...initialState(config, { clock: host.clock, logger }),
+      ...initialState(config, { logger }),
       logger,
       newDataId,
       join: calls.join,

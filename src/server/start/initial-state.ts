@@ -2,10 +2,8 @@
 
 import type { Logger } from "../../base/logger.js";
 import { discardAdvice } from "../../core/identity/conflicts.js";
-import type { Clock } from "../../core/ports/clock.js";
 import { ReasonError, reason } from "../../core/start/reasons.js";
 import { emptyState } from "../../core/start/waiting.js";
-import { firstUnusedRevision } from "../../core/timelines/first-revision.js";
 import type { StartPorts } from "../../member/start/start-loop.js";
 import { idsAside } from "../data-dir/set-aside.js";
 import { usualWalDir } from "../flags/data-dir-flag.js";
@@ -15,7 +13,7 @@ import { type RestoreRequest, readRestoreRequest } from "./restore-request.js";
 
 export function initialState(
   config: ServerConfig,
-  { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
+  { logger }: { readonly logger: Logger },
 ): Pick<StartPorts, "readState" | "restore"> {
   const { name, dataDir, walDir, bootstrap } = config;
   const newest = async ({ location, identityFile, acceptedRevision }: RestoreRequest) => {
@@ -31,13 +29,9 @@ export function initialState(
     readState: async () => {
       const request = await readRestoreRequest(bootstrap);
       if (request === undefined) return { ...emptyState, waitReason: await earlierData(config) };
-      const { id, revision, timeMs } = await newest(request);
-      const nowMs = clock.nowMs();
-      // As after a failover: clients may have seen revisions that were not archived.
-      const first = firstUnusedRevision({ revision, ageMs: Math.max(0, nowMs - timeMs) }, nowMs);
-      return { waitReason: "", backup: id, revisionBump: first - revision };
+      return { waitReason: "", backup: (await newest(request)).id };
     },
-    restore: async ({ backup, revisionBump }, { clusterId, dataId }, onBegin) => {
+    restore: async ({ backup }, { clusterId, dataId }, onBegin) => {
       const request = await readRestoreRequest(bootstrap);
       if (request === undefined) throw new Error("the request to restore was withdrawn");
       const found = await newest(request);
@@ -63,7 +57,6 @@ export function initialState(
         initialCluster: bootstrap.initialCluster,
         initialClusterToken: bootstrap.token,
         advertisePeerUrls: urlTexts(config.advertisePeerUrls),
-        revisionBump,
         skipHashCheck: false,
         clusterId,
         dataId,

@@ -3,6 +3,7 @@
  * entries of an initial member would end (member/start/bootstrap.ts), so that members restored from the same file agree.
  */
 
+import type { Revision } from "../../base/brand.js";
 import { usageLimitsKey } from "../../core/apply/usage-limits.js";
 import {
   confStateKey,
@@ -69,28 +70,32 @@ export const importLimits: ImportChoices["importOther"] = (bucket, { value }, ta
 
 interface RestoredTimeline {
   readonly id: string;
-  readonly bump: number;
-  readonly keepsHistory?: boolean | undefined;
+  /** The value of --bump-revision, if it is given. */
+  readonly bump: number | undefined;
+  /** The highest revision in the backups, also on their other timelines. */
+  readonly highestRevision: Revision;
 }
 
 /**
  * Makes a restored store a primary on a timeline of its own. Its former standbys still find the position that they share with it. `id`
  * is the same for all members that are restored together, and stands until their cluster has drawn a random one.
  *
- * `bump` is added to the revision. That leaves a gap (core/mvcc/gaps.ts), so watches and caches that have seen a lost write notice it.
- * Without `keepsHistory`, everything before the gap counts as compacted too, as in etcd.
+ * The cluster's first leader moves the revision beyond a gap (core/timelines/timeline-start.ts). A `bump` is added to the revision
+ * instead, and everything before counts as compacted, as in etcd.
  */
 export async function startTimeline(
   store: RevisionStore,
   snapshotRecord: SnapshotRecord,
-  { id, bump, keepsHistory }: RestoredTimeline,
+  { id, bump, highestRevision }: RestoredTimeline,
 ): Promise<void> {
   const revision = decodeNumber(store.getState(revisionKey), 1);
+  const first = revision + (bump ?? 0);
   const { timelines: listed } = decodeReplicationRecord(store.getState(replicationKey));
   const timelines = reachedTimelines({ timelines: listed, revision });
   // A store without a write or a timeline may still become a standby.
-  if (revision + bump > 1 || timelines.length > 0) {
-    const next = { ...newTimeline(id, bump > 1 ? revision + bump : 0), isProvisional: true };
+  if (bump === undefined || first > 1 || timelines.length > 0) {
+    const usedRevision = bump === undefined ? BigInt(Math.max(revision, highestRevision)) : undefined;
+    const next = { ...newTimeline(id, first > revision + 1 ? first : 0), isProvisional: true, usedRevision };
     const before = timelines.length > 0 ? timelines : [unknownTimeline(id)];
     const record = {
       ...decodeReplicationRecord(undefined),
@@ -100,7 +105,7 @@ export async function startTimeline(
   } else store.setState(replicationKey, undefined);
   // Replayed entries have raised it, but the new log does not have them.
   store.setState(featureVersionKey, undefined);
-  if (bump > 0) store.setState(revisionKey, encodeNumber(revision + bump));
-  if (bump > 0 && !keepsHistory) store.setState(scheduledCompactionKey, encodeNumber(revision + bump));
+  if (first > revision)
+    for (const key of [revisionKey, scheduledCompactionKey]) store.setState(key, encodeNumber(first));
   await flushStore(store, snapshotRecord);
 }

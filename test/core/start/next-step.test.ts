@@ -7,7 +7,7 @@ import { nextStep, type Policy, type Round } from "../../../src/core/start/next-
 import { emptyState, type PeerReport } from "../../../src/core/start/waiting.js";
 import { byService, member, origin, processOf, record, silent, waiting } from "./heard.js";
 
-const agreement = { dataIds: ["a", "b", "c"], backup: "", revisionBump: 0 };
+const agreement = { dataIds: ["a", "b", "c"], backup: "" };
 
 type Own = Policy & Omit<Round, "answers"> & { readonly disk: Disk };
 
@@ -113,17 +113,6 @@ test.each<[string, Own, PeerReport[], string]>([
   ],
 ])("%s", (_name, own, heard, expected) => {
   expect(outcome(own, heard)).toContain(expected);
-});
-
-test("a restore takes the largest bump, so that a slow clock reuses no revision", () => {
-  const bump = (revisionBump: number) => ({ state: { waitReason: "", backup: "x", revisionBump } });
-  const own = { ...empty, self: processOf("a", bump(1)) };
-  expect(
-    nextStep(own, emptyDisk, { ...own, answers: [waiting("b", bump(3)), waiting("c", bump(2))] }),
-  ).toEqual({
-    kind: "agree",
-    agreement: { ...agreement, backup: "x", revisionBump: 3 },
-  });
 });
 
 const learner = { id: 9n, name: "", clientUrls: [], isLearner: true };

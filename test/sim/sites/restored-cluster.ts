@@ -67,7 +67,7 @@ async function restoreMember(world: World, machine: Machine, { file, bump }: Res
   const { content, ...snapshotRecord } = await restoreStore(file, filled, members);
   await filled.close();
   const store = await openStore(world, disk.store.openFor(sleep));
-  await startTimeline(store, snapshotRecord, { id: `restored-${content}-${bump}`, bump });
+  await startTimeline(store, snapshotRecord, { id: `restored-${content}-${bump}`, bump, highestRevision: 0 });
   await store.close();
   const { log } = SimulatedLog.create(
     { metadata: logMetadataOf(machine), segmentBytes },

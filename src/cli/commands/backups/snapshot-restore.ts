@@ -1,6 +1,5 @@
 /** `snapshot restore`: makes the data directory of a member from a snapshot of either system. */
 
-import type { Revision } from "../../../base/brand.js";
 import { intFlag, switchFlag, textFlag } from "../../../base/flags/flag-spec.js";
 import { findRestore, isBackupLocation, isRestoreFailure } from "../../../extensions/backups/restore.js";
 import { isUrl } from "../../../extensions/backups/storage/object-store.js";
@@ -17,25 +16,6 @@ import { restoreChoicesOf, restoreFlags } from "./restore-flags.js";
 
 /** Revisions stay far below 2^53, up to which numbers are exact. */
 const revisionBumpMax = 2 ** 52;
-/** More than the writes that a snapshot or the backups can lack. */
-const unarchivedWritesMax = 1e9;
-
-/**
- * The revisions that a restore skips by default, because clients may have seen them with lost writes. `knownLost`: the distance to the
- * highest revision in the backups. It is rounded, so members that are restored one by one agree even while those backups grow.
- */
-function usualBump(knownLost: number): number {
-  return (1 + Math.round(knownLost / unarchivedWritesMax)) * unarchivedWritesMax;
-}
-
-/** A bump that reuses revisions would hide the restore from etcd's clients, and let fencing tokens fall. */
-function checkBump(bump: number, restored: Revision, highest: Revision): void {
-  if (bump === 0 || restored + bump > highest) return;
-  throw cliError(
-    `--bump-revision ${bump} is too small: the restored state has revision ${restored}, and the backups reach revision ${highest}, ` +
-      `so clients would keep stale data. Restore all members with --bump-revision ${highest - restored + unarchivedWritesMax}`,
-  );
-}
 
 /** Undefined without the flag. Errors: CliFailure. */
 function givenBumpOf(flags: CommandContext["flags"]): number | undefined {
@@ -75,7 +55,7 @@ export const snapshotRestoreCommand: CommandSpec = {
     textFlag("initial-advertise-peer-urls", "peer URLs of the member", "http://localhost:2380"),
     intFlag(
       "bump-revision",
-      "add this to the revision; 0 if no write was lost (default: a billion or more, and the history stays)",
+      "add this to the revision; 0 if no write was lost (default: above all earlier revisions, and the history stays)",
     ),
     switchFlag(
       "mark-compacted",
@@ -86,7 +66,7 @@ export const snapshotRestoreCommand: CommandSpec = {
   ],
   async run({ flags, host, positional }) {
     const path = onlyArgument(positional, "snapshot restore requires exactly one argument");
-    const givenBump = givenBumpOf(flags);
+    const revisionBump = givenBumpOf(flags);
     const { until, identityFile, skipHashCheck } = restoreChoicesOf(flags);
     const name = flags.text("name");
     const dataDir = dataDirOf(flags);
@@ -98,8 +78,7 @@ export const snapshotRestoreCommand: CommandSpec = {
       initialCluster: flags.text("initial-cluster"),
       initialClusterToken: flags.text("initial-cluster-token"),
       advertisePeerUrls: flags.text("initial-advertise-peer-urls").split(","),
-      revisionBump: givenBump ?? usualBump(0),
-      keepsHistory: givenBump === undefined,
+      revisionBump,
       skipHashCheck,
     };
     refuseOwnDataDir(path);
@@ -111,10 +90,7 @@ export const snapshotRestoreCommand: CommandSpec = {
         const options = { identityFile, logger: loggerOf(host) };
         backupThread.sizeForCommand();
         const found = await findRestore(path, until, options);
-        const revisionBump = givenBump ?? usualBump(found.highestRevision - found.revision);
-        const checkRevision = (revision: Revision) =>
-          checkBump(revisionBump, revision, found.highestRevision);
-        cluster = await found.restore({ ...member, revisionBump, checkRevision });
+        cluster = await found.restore(member);
       } else if (until.kind === "newest")
         cluster = await withSnapshotFile(path, (file) => restoreMember(file, member));
       else throw badArguments("--to-revision and --to-time need the directory of --backup-dir, not a file");

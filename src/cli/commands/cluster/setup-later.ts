@@ -197,7 +197,7 @@ The restored cluster saves its backups where the original does, so this is no wa
     ),
     intFlag(
       "bump-revision",
-      "add this to the revision (default: a billion, and twice as much for each earlier restore)",
+      "add this to the revision, and compact the history (default: above all earlier revisions, and the history stays)",
     ),
     switchFlag(
       "cancel",

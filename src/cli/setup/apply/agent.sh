@@ -169,11 +169,15 @@ do_unpack() {
   chmod 755 $unpacked $unpacked/root
 }
 
-do_check() {
+# A rollback to 0.7.0 must stay possible.
+is_release_0_7() {
   local help
   help=$(run_staged etcd --help 2>&1) || true
-  # 0.7.0 lacks the flag, and a rollback to it must stay possible.
-  if [[ $help == *--initial-cluster* && $help != *--check-config* ]]; then echo "unchecked yes"; return; fi
+  [[ $help == *--initial-cluster* && $help != *--check-config* ]]
+}
+
+do_check() {
+  if is_release_0_7; then echo "unchecked yes"; return; fi
   run_staged etcd --check-config
 }
 
@@ -276,6 +280,8 @@ do_prepare_restore() {
   mkdir -p $unpacked
   echo "$data" >$unpacked/restoring
   as_member rm -rf -- "$data/unfinished-restore"
+  # It would reuse the revisions of lost writes. A bump of the operator comes later, and wins.
+  if is_release_0_7; then set -- "$@" "--bump-revision=$(date +%s)000" --mark-compacted; fi
   run_staged quorate snapshot restore --data-dir "$data/unfinished-restore" "$@"
 }
 
