@@ -199,7 +199,6 @@ test("a restore refuses a bump that would reuse revisions, also those of an earl
   await member.archiver.stop();
   const { exitCode, error } = await restoreWithBump("1000");
   expect([exitCode, error]).toEqual([1, expect.stringContaining("the backups reach revision 3000000005")]);
+  expect(error).toContain("Restore all members without --bump-revision");
   expect(await restoreWithBump()).toMatchObject({ exitCode: 0 });
-  const advised = /Restore all members with --bump-revision (\d+)/.exec(error)![1]!;
-  expect(await restoreWithBump(advised)).toMatchObject({ exitCode: 0 });
 });

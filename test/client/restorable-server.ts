@@ -10,7 +10,9 @@ import { startProxy } from "./breaking-proxy.js";
 
 export async function startRestorableServer() {
   const directory = await makeTempDir("restore");
-  const [dataDir, backup] = [join(directory.path, "data"), join(directory.path, "backup")];
+  const dataDir = join(directory.path, "data");
+  let backup = join(directory.path, "backup");
+  let restores = 0;
   let server = await startServer({ dataDir });
   const snapshot = join(directory.path, "snapshot.db");
   const listenClientUrls = server.endpoint;
@@ -48,6 +50,7 @@ export async function startRestorableServer() {
     },
     /** As `restore`, but the store starts a new timeline. */
     async restoreSnapshot(...flags: readonly string[]): Promise<void> {
+      backup = join(directory.path, `restored-${++restores}`);
       const outcome = await run(["snapshot", "restore", snapshot, `--data-dir=${backup}`, ...flags], {
         program: "etcdutl",
       });

@@ -69,6 +69,13 @@ export class SeenHistory {
     if (this.revision > 1n) this.timeline.nameLate(async () => !connected.aborted, connected);
   }
 
+  /** A watch has skipped a gap that ends at `next`. A stream outlasts a promotion, so the known timeline may have ended there. */
+  skippedTo(next: bigint): void {
+    if (this.revision >= next) return;
+    this.timeline.id = "";
+    this.timeline.reconnected();
+  }
+
   /**
    * Call this on a new stream, before its watches resume. The user must be allowed to read `key`. Returns undefined if nothing shows a
    * loss. Errors: `QuorateClientError` that a later attempt may solve.

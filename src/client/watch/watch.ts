@@ -299,6 +299,7 @@ export class Watches {
     this.idOf.delete(watcher);
     const gap = gapIn(response);
     if (gap !== undefined && watcher.skipGap(gap.last, gap.next)) {
+      this.seen.skippedTo(gap.next);
       // The server keeps the id of an ended watch until it is canceled.
       this.cancel(response.watchId);
       this.creation.request(watcher);

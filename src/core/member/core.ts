@@ -235,6 +235,9 @@ export class MemberCore {
       case "campaign":
         raft.campaign();
         return;
+      case "raiseTerm":
+        raft.raiseTerm(event.term);
+        return;
       case "transferLeadership":
         this.leases.handOver();
         raft.transferLeadership(event.target);

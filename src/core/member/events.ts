@@ -40,6 +40,8 @@ export type CoreEvent =
   | { readonly type: "transferLeadership"; readonly target: MemberId; readonly isForced?: true }
   /** The leader has ended: vote for another one without waiting for the election timeout. */
   | { readonly type: "forgetLeader" }
+  /** See `RaftNode.raiseTerm`. */
+  | { readonly type: "raiseTerm"; readonly term: Term }
   /** Stand for election now. */
   | { readonly type: "campaign" };
 

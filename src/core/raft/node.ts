@@ -12,7 +12,7 @@
  */
 
 import { assert } from "../../base/assert.js";
-import type { MemberId } from "../../base/brand.js";
+import type { MemberId, Term } from "../../base/brand.js";
 import { type ConfChange, type ConfChangeV2, toConfChangeV2 } from "./changes/conf-change.js";
 import { applyConfChange, restoreConfiguration } from "./changes/put-in-force.js";
 import { encodeConfChange, encodeConfChangeV2 } from "./codec.js";
@@ -69,6 +69,13 @@ export class RaftNode {
   /** Starts an election now, if this member may. */
   campaign(): void {
     startElection(this.state);
+  }
+
+  /** Moves a cluster that is below `term` beyond it, by an election that does not wait for the leader's lease. */
+  raiseTerm(term: Term): void {
+    if (this.state.term >= term) return;
+    becomeFollower(this.state, term, noMember);
+    startElection(this.state, "transfer");
   }
 
   /**

@@ -47,8 +47,8 @@ export function firstUnusedRevision({ revision, ageMs }: LastKnownRevision, nowM
 }
 
 /**
- * A Raft term that no cluster has reached. A restored or forced cluster has the id of the old one, and Patroni takes a lower term under
- * one id for a stale member.
+ * A Raft term that no cluster has reached. A restored or forced cluster has the id of the old one, and so has a standby with the
+ * same flags. Patroni takes a lower term under one id for a stale member.
  */
 export function firstUnusedTerm(nowMs: EpochMs): Term {
   return Math.floor((nowMs - floorFromMs) / termMs);

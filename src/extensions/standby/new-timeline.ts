@@ -5,7 +5,11 @@ import type { Logger } from "../../base/logger.js";
 import type { Random } from "../../base/prng.js";
 import type { Caller } from "../../core/auth/caller.js";
 import type { Clock } from "../../core/ports/clock.js";
-import { firstUnusedRevision, type LastKnownRevision } from "../../core/timelines/first-revision.js";
+import {
+  firstUnusedRevision,
+  firstUnusedTerm,
+  type LastKnownRevision,
+} from "../../core/timelines/first-revision.js";
 import { unpromotedId } from "../../core/timelines/precedence.js";
 import type { TimelineStarted } from "../../gen/quorate.js";
 import { randomId } from "../../member/cluster/timelines.js";
@@ -29,6 +33,7 @@ export async function promoteWithGap(
 ): Promise<void> {
   const firstRevision = BigInt(firstUnusedRevision(known, clock.nowMs()));
   const value = { history, firstRevision, isPractice: false };
+  member.cluster.raiseTerm(firstUnusedTerm(clock.nowMs()));
   await writeRoleStep(member, { $case: "promotion", value }, caller);
 }
 

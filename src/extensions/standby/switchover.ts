@@ -9,6 +9,7 @@ import type { QuorateClient } from "../../client/client.js";
 import { GrpcCode, isClientError } from "../../client/errors.js";
 import { type Caller, ownServer } from "../../core/auth/caller.js";
 import { handedOverText } from "../../core/timelines/errors.js";
+import type { StandbyStatusResponse } from "../../gen/quorate.js";
 import { randomId } from "../../member/cluster/timelines.js";
 import type { Conditions } from "./conditions.js";
 import { standbyLimits } from "./limits.js";
@@ -56,7 +57,13 @@ export class Switchover {
     try {
       // Its age counts from the demotion, although it has every write.
       if (followsDemoted(member)) throw await this.demotedBefore(primary).catch(beforeAnyChange);
-      await this.checkLag(primary).catch(beforeAnyChange);
+      const status = await primary.standby.status({ timeoutMs }).catch(beforeAnyChange);
+      this.checkLag(status);
+      // Clients compare the terms of one cluster id (core/timelines/first-revision.ts).
+      if (status.header?.clusterId === member.clusterId) {
+        member.cluster.raiseTerm(Number(status.header.raftTerm));
+        await member.requests.linearize(caller);
+      }
       const successors = clientUrlsOf(member);
       const id = randomId(random);
       try {
@@ -122,9 +129,8 @@ export class Switchover {
   }
 
   /** The primary must not wait long. Any member can check this, also one that does not replicate itself. */
-  private async checkLag(primary: QuorateClient): Promise<void> {
+  private checkLag({ header, histories, role }: StandbyStatusResponse): void {
     const { member, status, replicator } = this.deps;
-    const { header, histories, role } = await primary.standby.status({ timeoutMs });
     const { ageMs } = status.lag();
     const behind = lackingWrites(member, { timelines: histories, revision: Number(header?.revision ?? 0n) });
     if (ageMs <= standbyLimits.nearMsMax && behind <= standbyLimits.nearRevisionsMax) return;

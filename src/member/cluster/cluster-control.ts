@@ -1,6 +1,6 @@
 /** The members of the cluster as this one knows them, and leadership transfer. */
 
-import type { MemberId } from "../../base/brand.js";
+import type { MemberId, Term } from "../../base/brand.js";
 import { storeError } from "../../base/etcd/errors.js";
 import type { LinkedMember } from "../../base/quorum.js";
 import type { Caller } from "../../core/auth/caller.js";
@@ -95,6 +95,10 @@ export class ClusterControl implements Cluster {
       return { id, brokenLinks: [...reported, ...(this.about(id).relayedTo ?? [])] };
     });
     return [{ id: memberId, brokenLinks: this.unusableLinks() }, ...others];
+  }
+
+  raiseTerm(term: Term): void {
+    this.deps.driver.push({ type: "raiseTerm", term });
   }
 
   async moveLeader(target: MemberId, caller: Caller): Promise<void> {

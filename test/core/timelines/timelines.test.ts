@@ -59,6 +59,25 @@ test("revisions keep 14 digits after a failover in 2080, also at a standby that 
   expect(String(firstUnusedRevision({ revision, ageMs: 365 * dayMs }, nowMs))).toHaveLength(14);
 });
 
+test.each([2027, 2040])(
+  "in %i, a restore of any backup starts above the timeline of a second ago",
+  (year) => {
+    const nowMs = Date.UTC(year, 0, 1);
+    const recent = firstUnusedRevision({ revision: 7 }, nowMs - 60_000) + 500;
+    const used = firstUnusedRevision({ revision: recent }, nowMs - 1_000) + 20_000;
+    for (const revision of [7, recent, used])
+      expect(firstUnusedRevision({ revision }, nowMs)).toBeGreaterThan(used);
+  },
+);
+
+test("with a clock that is far behind, a restore still skips more than a billion revisions", () => {
+  for (const [revision, nowMs] of [
+    [7, 0],
+    [4e13, Date.UTC(2026, 5, 1)],
+  ] as const)
+    expect(firstUnusedRevision({ revision }, nowMs)).toBeGreaterThan(revision + 1e9);
+});
+
 test("a failover starts above those of earlier releases, and above what a busy primary wrote meanwhile", () => {
   const nowMs = Date.UTC(2027, 5, 1);
   const earlierRelease = 1_000 * (nowMs - Date.UTC(2026, 0, 1));

@@ -81,14 +81,16 @@ test("a forced survivor keeps its history, and reuses no revision of the writes 
   expect((await run(["watch", "a", "--rev=5", at])).error).toContain("has been compacted");
 });
 
-test("--force-new-cluster starts a timeline, because the lost members may have had more writes", async () => {
+test("--force-new-cluster starts a timeline also at an only member, whose data may be an old copy", async () => {
   const directory = await tempPathForTest("timelines");
   const before = await server(directory);
   await before.client().kv.put("a", "1");
   const { timeline } = await check(before);
   await before.stop();
   const survivor = await server(directory, true);
-  expect((await survivor.client().kv.put("a", "2")).header!.revision).toBe(3n);
+  const { revision, raftTerm } = (await survivor.client().kv.put("a", "2")).header;
+  expect(String(revision)).toHaveLength(14);
+  expect(raftTerm).toBeGreaterThan(1e8);
   expect(await check(survivor, { timeline, revision: 2 })).toMatchObject({ verdict: "INCLUDED" });
   expect(await check(survivor, { timeline, revision: 3 })).toMatchObject({ verdict: "DIVERGED" });
 });

@@ -66,25 +66,35 @@ test("a watch that has seen a lost revision ends, although its key has not chang
   expect(client.answersOf(id).at(-1)).toMatchObject({ canceled: true, compactRevision: 10 });
 });
 
-test("a watch from before a failover skips across the gap, and gets the events of both timelines", () => {
+test.each([
+  { key: "a/1", rangeEnd: "" },
+  { key: "a", rangeEnd: "c" },
+  { key: "quiet", rangeEnd: "" },
+])("a watch of $key gets the events before a gap, and ends there", ({ key, rangeEnd }) => {
   const bench = new WatchBench();
   const { store } = bench;
-  const before = writeSparsely(bench);
+  const watch = (startRevision: number) => {
+    const client = bench.client();
+    const id = client.create(key, { rangeEnd, startRevision });
+    bench.settle();
+    return () => ({ events: client.eventsOf(id), end: client.answersOf(id).at(-1)!.compactRevision });
+  };
+  const live = watch(0);
+  writeSparsely(bench);
+  bench.settle();
+  const before = live().events;
+  expect(before.length === 0).toBe(key === "quiet");
   const gap = { last: store.revision, next: store.revision + 1_000_000 };
   store.leaveOut([gap]);
   store.raise(gap.next);
-  const events = [...before, ...writeSparsely(bench)].filter((event) => event.includes("a/1"));
+  const after = writeSparsely(bench).filter((event) => event.includes(key));
   bench.settle();
-  const walks = vi.spyOn(bench.log, "walk");
-  for (const startRevision of [1, gap.last, gap.last + 1, gap.next]) {
-    walks.mockClear();
-    const client = bench.client();
-    const id = client.create("a/1", { startRevision });
-    bench.settle();
-    const expected = events.filter((event) => revisionOf(event) >= startRevision);
-    expect(client.eventsOf(id)).toEqual(expected);
-    expect(walks.mock.calls.length).toBeLessThanOrEqual(expected.length);
+  expect(live()).toEqual({ events: before, end: gap.next });
+  for (const start of [1, gap.last - 30, gap.last, gap.last + 1, gap.last + 2, gap.next - 1]) {
+    const events = before.filter((event) => revisionOf(event) >= start);
+    expect(watch(start)(), `from ${start}`).toEqual({ events, end: gap.next });
   }
+  expect(watch(gap.next)().events).toEqual(expect.arrayContaining(after));
 });
 
 test("each key skips, wherever its leaf ends, and a watch of many changed keys searches only a few", () => {
