@@ -26,6 +26,7 @@ import {
 } from "./series.js";
 import type { Archive } from "./storage/archive.js";
 import type { BackupFiles } from "./storage/backup-files.js";
+import { removeEndMarkers } from "./storage/end-markers.js";
 import { type EntryId, isSameEntry, type SeriesOrigin } from "./storage/segment-format.js";
 
 export const caller = "server/backups";
@@ -141,7 +142,9 @@ export class ClusterBackups {
     await this.discard(earlier.filter((files, at) => !hasSnapshot(files) || at < expired.length));
     await this.tryTo("delete old backups", async () => {
       const needed = oldest && (await this.passing(oldest, expired, own));
-      for (const files of expired) if (files !== needed) await archive.remove(files);
+      const removed = expired.filter((files) => files !== needed);
+      for (const files of removed) await archive.remove(files);
+      await removeEndMarkers(archive, removed);
     });
     const counted = new Set(backups);
     const others = backupsIn(all).filter((files) => !counted.has(files));

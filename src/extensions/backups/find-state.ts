@@ -17,7 +17,7 @@ import {
   SeveralSeries,
 } from "./choose-series.js";
 import { LogChain } from "./log-chain.js";
-import { endOfLog } from "./log-end.js";
+import { endOfLog, lostEnd } from "./log-end.js";
 import {
   batchesUntil,
   pointAfter,
@@ -28,6 +28,7 @@ import {
 import { hasSnapshot, type Series } from "./series.js";
 import type { Archive } from "./storage/archive.js";
 import type { BackupFiles } from "./storage/backup-files.js";
+import { readEndMarkers } from "./storage/end-markers.js";
 import type { Batch } from "./storage/segment-format.js";
 
 export interface FoundState extends Pick<LogExtent, "index" | "revision" | "timeMs"> {
@@ -70,6 +71,8 @@ export async function findState(
   nowMs: EpochMs,
   choice?: string,
 ): Promise<FoundState> {
+  // Any other target is either reached or refused.
+  const markers = target.kind === "newest" ? await readEndMarkers(archive) : [];
   const all = await new Catalog(archive).list(nowMs);
   const restorables = await restorableSeriesOf(all, archive);
   const chosen = chooseSeries(restorables, { directory: archive.location, choice });
@@ -85,8 +88,11 @@ export async function findState(
       const unreadable = isNewest ? unreadableAfter(candidate, all) : undefined;
       // A backup without an id may belong to the chosen series.
       const rivals = all.filter(({ ids }) => isNewest && (choice === undefined || ids.length === 0));
+      const lost = lostEnd({ ids: chosen.ids, backups: candidate.backups }, reach.index, markers);
       const later =
-        (choice === undefined && unreadable) || (await orphanedLog(rivals, candidate, reach, archive));
+        (choice === undefined && unreadable) ||
+        (await orphanedLog(rivals, candidate, reach, archive)) ||
+        (lost && (reach.problem ?? unreadable ?? lost));
       if (later !== undefined) throw unreachable(target, { ...reach, problem: later });
       const batches: FoundState["batches"] = (from, onRough = () => {}) => {
         if (reach.rough !== undefined) onRough(reach.rough);

@@ -6,6 +6,8 @@ export const archiveLimits = {
   sparePart: 0.02,
   /** A backup disk or a bucket that works takes no longer for a write. */
   behindMsMax: 60_000,
+  /** A growing segment is synced, and the end of the log is marked, at most this often. A disaster may lose the writes of as long a time. */
+  syncMs: 10_000,
   /** A member that is well says within this time what it knows of the backups. */
   answerMsMax: 2_000,
   /** Bytes of entries that are encoded in one step: below a millisecond. */

@@ -4,6 +4,7 @@
  * it has the last entry that is known so far, or begins just after it.
  *
  * The chain ends at the first entry that it cannot read. It is whole unless something shows that the log went on: a later segment, or damage.
+ * It cannot see that its last segments are missing; `lostEnd` in log-end.ts can.
  */
 
 import type { ClusterId, Index } from "../../base/brand.js";
@@ -13,7 +14,7 @@ import type { Archive } from "./storage/archive.js";
 import type { ArchiveSegment, BackupFiles } from "./storage/backup-files.js";
 import { BackupKeyError } from "./storage/encryption/key-error.js";
 import type { LogSummary } from "./storage/object-names.js";
-import { type Batch, type EntryId, idOf, isSameEntry } from "./storage/segment-format.js";
+import { type Batch, type EntryId, fileHeadBytes, idOf, isSameEntry } from "./storage/segment-format.js";
 import { isUnreadable, type SegmentReader, TruncatedSegment } from "./storage/segment-reader.js";
 
 export class LogChain {
@@ -88,8 +89,11 @@ export class LogChain {
     const damage = isTruncated ? await this.archive.damageOf(segment, error) : { last: summary?.last };
     // Some errors of a disk or a bucket name no file.
     const problem = error.message.includes(path) ? error.message : `${path}: ${error.message}`;
-    if (damage === undefined) this.problem ??= problem;
-    else if (damage.last === undefined) this.noteLoss(problem, this.last.index);
+    // A file appears with its head, so the next one has lost what it had. Only a crash of a release up to 0.7 can leave the same.
+    const isEmptied =
+      isTruncated && firstIndex > this.last.index && (error.rest?.at ?? Infinity) <= fileHeadBytes;
+    if (damage === undefined && !isEmptied) this.problem ??= problem;
+    else if (damage?.last === undefined) this.noteLoss(problem, this.last.index);
     else if (damage.last.index > this.last.index) this.noteLoss(problem, damage.last.index);
   }
 

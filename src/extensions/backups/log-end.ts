@@ -2,8 +2,10 @@
 
 import type { EpochMs, Index, Revision } from "../../base/brand.js";
 import { inLogOrder, LaterWriters, lastPlaintextBackup, writerKey } from "./log-order.js";
+import type { Series } from "./series.js";
 import type { Archive } from "./storage/archive.js";
 import { type ArchiveSegment, type BackupFiles, newestFirst } from "./storage/backup-files.js";
+import type { EndMarker } from "./storage/end-markers.js";
 import { type EntryId, idOf } from "./storage/segment-format.js";
 import { isUnfinished, isUnreadable, TruncatedSegment } from "./storage/segment-reader.js";
 
@@ -49,6 +51,21 @@ export async function endOfLog(
     if (end.revision !== undefined) later.add(files);
   }
   return furthest;
+}
+
+/** Describes the entries after `index` that a log has lost; undefined if no marker shows any. A series whose heads are lost has no id. */
+export function lostEnd(
+  { ids, backups }: Pick<Series, "ids" | "backups">,
+  index: Index,
+  markers: readonly EndMarker[],
+): string | undefined {
+  const [furthest] = markers
+    .filter(({ series, backup }) => ids.includes(series) || backups.some(({ name }) => name === backup))
+    .sort((a, b) => b.index - a.index);
+  if (furthest === undefined || furthest.index <= index) return undefined;
+  const { path, backup, revision } = furthest;
+  const reached = revision > 0 ? ` up to revision ${revision}` : "";
+  return `the log from entry ${index + 1} to ${furthest.index} is missing, although ${path} shows that it was archived${reached} in ${backup}`;
 }
 
 async function endOfBackup(

@@ -30,7 +30,7 @@ export function openBackups(
   const stalledMs = (): number => (stalledAtMs === undefined ? 0 : clock.monotonicMs() - stalledAtMs);
   return new Backups(options, {
     ...{ clock, logger, upkeep, cluster, peers, role, stalledMs, archive, log, timers, random, replacement },
-    writer: writerOf(archive, clock),
+    writer: writerOf(archive, { clock, logger }),
     hashKeys: () => member.hashes.keysAt(0),
     nextStep: member.keeper.store.nextStep,
     dataId: knownPeers.dataId,

@@ -11,9 +11,11 @@ import {
   restorableSeriesOf,
 } from "./choose-series.js";
 import { LogChain } from "./log-chain.js";
+import { lostEnd } from "./log-end.js";
 import { inLogOrder } from "./log-order.js";
 import { pointAfter, RepeatedTimes, type RestorePoint, type RoughInterval } from "./rough-times.js";
 import { type Archive, readEach } from "./storage/archive.js";
+import { type EndMarker, readEndMarkers } from "./storage/end-markers.js";
 import { openArchive } from "./storage/open-archive.js";
 
 interface RestorableRange {
@@ -39,6 +41,7 @@ export interface SeriesRanges {
 export async function listRestorable(from: string, nowMs: EpochMs): Promise<SeriesRanges[]> {
   const location = parseLocation(from);
   using archive = await openArchive(location.directory);
+  const markers = await readEndMarkers(archive);
   const all = await restorableSeriesOf(await new Catalog(archive).list(nowMs), archive);
   const latest = latestOf(all);
   const found: SeriesRanges[] = [];
@@ -47,7 +50,7 @@ export async function listRestorable(from: string, nowMs: EpochMs): Promise<Seri
       location: `${location.directory}#${namesOf(series)[0]}`,
       isDefault: latest.length === 1 && latest[0] === series,
       clusterId: series.clusterId,
-      ...(await rangesOf(series, archive)),
+      ...(await rangesOf(series, markers, archive)),
     });
   }
   return found;
@@ -55,6 +58,7 @@ export async function listRestorable(from: string, nowMs: EpochMs): Promise<Seri
 
 async function rangesOf(
   series: RestorableSeries,
+  markers: readonly EndMarker[],
   archive: Archive,
 ): Promise<Pick<SeriesRanges, "snapshots" | "ranges">> {
   const backups = inLogOrder(series.backups);
@@ -84,8 +88,9 @@ async function rangesOf(
     if (part.chain.lastIndex >= furthest.chain.lastIndex) furthest = part;
     const { chain, to } = furthest;
     if (next !== undefined && chain.lastIndex >= next.applied.index) continue;
-    const missing =
-      next && `the log from entry ${chain.lastIndex + 1} to ${next.applied.index} is not in the archive`;
+    const missing = next
+      ? `the log from entry ${chain.lastIndex + 1} to ${next.applied.index} is not in the archive`
+      : lostEnd(series, chain.lastIndex, markers);
     ranges.push({ from, to, gap: chain.isWhole ? missing : chain.problem, rough: rough.splice(0) });
     from = undefined;
   }

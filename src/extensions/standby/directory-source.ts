@@ -34,10 +34,11 @@ import {
   restorableSeriesOf,
   timelinesOf,
 } from "../backups/choose-series.js";
-import { endOfLog } from "../backups/log-end.js";
+import { endOfLog, lostEnd } from "../backups/log-end.js";
 import { backupsIn, hasSnapshot, isSameSeries, type Series } from "../backups/series.js";
 import type { Archive } from "../backups/storage/archive.js";
 import { type BackupFiles, hasObjects } from "../backups/storage/backup-files.js";
+import { type EndMarker, readEndMarkers } from "../backups/storage/end-markers.js";
 import { followedSeries, nextSeries, type StandbyStore, storedTimelines } from "./followed-series.js";
 import { standbyLimits } from "./limits.js";
 import { LogTail } from "./log-tail.js";
@@ -61,6 +62,7 @@ export class DirectorySource implements Source {
   private readonly snapshots: SnapshotFinder;
   /** The time after which the log is missing. Only a snapshot that was saved later helps. */
   private missingMs: EpochMs = 0;
+  private markers: readonly EndMarker[] = [];
   private readonly location: BackupLocation;
   private readonly catalog: Catalog;
   /** The store of the last `take`. A full resync reads its log while the standby still has the old one. */
@@ -127,9 +129,10 @@ export class DirectorySource implements Source {
           missingSinceMs = undefined;
           quietSinceMs = clock.monotonicMs();
         }
-        if (series !== undefined && pauseMs === lookMs && clock.monotonicMs() - quietSinceMs >= copyMsMax) {
+        if (series !== undefined && clock.monotonicMs() - quietSinceMs >= copyMsMax) {
           missingSinceMs = quietSinceMs;
-          await this.checkDamage(series, tail);
+          if (pauseMs === lookMs) await this.checkDamage(series, tail);
+          await this.checkEnd(series, tail);
           quietSinceMs = clock.monotonicMs();
         }
         // A primary that still runs beside the other cluster soon says so in its log.
@@ -201,6 +204,13 @@ export class DirectorySource implements Source {
     );
     const end = await endOfLog(backupsIn([series, ...headless]), this.archive);
     if (end?.damage !== undefined && end.last.index > tail.lastIndex) throw new LogGone(end.damage);
+  }
+
+  /** A copy may get a marker before its log, so only those of the last check count. Errors: LogGone if the log has lost its end. */
+  private async checkEnd(series: Series, tail: LogTail): Promise<void> {
+    const lost = lostEnd(series, tail.lastIndex, this.markers);
+    this.markers = await readEndMarkers(this.archive);
+    if (lost !== undefined) throw new LogGone(lost);
   }
 
   /** Errors: why no snapshot makes up for the log. */

@@ -33,7 +33,7 @@ async function compactedMember(flags: Parameters<typeof server>[0] = {}) {
 test("history and undelete fail at a hole in the backups", async () => {
   const { member, backupDir } = await compactedMember();
   const copy = await tempPathForTest("copy");
-  await cp(backupDir, copy, { recursive: true });
+  await cp(backupDir, copy, { recursive: true, filter: (path) => !path.endsWith(".part") });
   for (const name of await readdir(copy)) {
     if (!name.endsWith(".log")) continue;
     const path = join(copy, name);

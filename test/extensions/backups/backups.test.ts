@@ -65,7 +65,7 @@ function start(id: MemberId, options: { readonly of: readonly MemberId[]; readon
       stalledMs: () => log.nowMs - (stalls.get(id)?.sinceMs ?? log.nowMs),
       role: () => log.state.standby,
       archive,
-      writer: writerOf(archive, { monotonicMs: () => log.nowMs }),
+      writer: writerOf(archive, { clock: { monotonicMs: () => log.nowMs }, logger: silentLogger }),
       hashKeys: () => log.hashKeys(),
       timers: { heartbeatMs: 100, electionTicks: 10 },
       cluster: { leader: options.of.at(-1)!, members: () => members },
@@ -138,6 +138,7 @@ describe("one member", () => {
       await end(1n);
     }
     expect(await filesIn(directory.path, "")).toEqual([
+      expect.stringMatching(/^00-end\./),
       "a%2F1-2026-12-19T19-00-00.0000000000000003-1.log",
       "a%2F1-2026-12-19T19-00-00.0000000000000004-1.log",
       "a%2F1-2026-12-19T19-00-00.0000000000000005-1.log",

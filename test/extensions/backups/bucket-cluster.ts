@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import { nextTurn } from "../../../src/base/async/next-turn.js";
 import { utf8Bytes } from "../../../src/base/bytes.js";
-import { silentLogger } from "../../../src/base/logger.js";
+import { type Logger, silentLogger } from "../../../src/base/logger.js";
 import { seededRandom } from "../../../src/base/prng.js";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import type { MemberRecord } from "../../../src/core/membership/member-record.js";
@@ -77,10 +77,15 @@ export class BucketCluster {
       return () => {};
     };
     const clock = { nowMs: () => log.nowMs, monotonicMs: () => log.nowMs, every, after: () => () => {} };
+    const logger: Logger = {
+      ...silentLogger,
+      warn: (_caller, text) => void this.warnings.push(text),
+      error: (_caller, text) => void this.errors.push(text),
+    };
     this.backups = new Backups(
       { intervalMs: 24 * hourMs, kept: 2, ageMsMax: 0, name: "m1", ...options },
       {
-        ...{ log, dataId, clock, random, archive, upkeep: log, writer: writerOf(archive, clock) },
+        ...{ log, dataId, clock, random, archive, upkeep: log, writer: writerOf(archive, { clock, logger }) },
         nextStep: nextTurn,
         replacement: neverReplaced,
         hashKeys: () => {
@@ -96,11 +101,7 @@ export class BucketCluster {
         peers: {
           ask: (async () => ({ backups: { ...idle, ...this.other } })) as unknown as PeerAsker["ask"],
         },
-        logger: {
-          ...silentLogger,
-          warn: (_caller, text) => void this.warnings.push(text),
-          error: (_caller, text) => void this.errors.push(text),
-        },
+        logger,
       },
     );
     onTestFinished(this.backups.stop.bind(this.backups));

@@ -13,8 +13,6 @@ import type { CliHost } from "../../../src/cli/host.js";
 import { newTimeline } from "../../../src/core/timelines/timelines.js";
 import type { RestoreTarget } from "../../../src/extensions/backups/candidates.js";
 import { listRestorable } from "../../../src/extensions/backups/restorable-ranges.js";
-import { memoryFile } from "../../../src/extensions/backups/storage/backup-disk.js";
-import { SegmentReader } from "../../../src/extensions/backups/storage/segment-reader.js";
 import { makeAgeKey } from "../../support/certificates/age-keys.js";
 import { run } from "../../support/fakes/fake-host.js";
 import { runs } from "../../support/vitest/runs.js";
@@ -24,8 +22,6 @@ interface Damage {
   readonly text: string;
   /** Undefined: the file is gone. */
   readonly bytes: Buffer | undefined;
-  /** The bytes from here on are intact. */
-  readonly intactFrom: number;
 }
 
 function damaged(intact: Buffer, random: Random): Damage {
@@ -43,8 +39,7 @@ function damaged(intact: Buffer, random: Random): Damage {
   if (kind === "truncate") bytes = bytes.subarray(0, from);
   if (kind === "excise") bytes = Buffer.concat([bytes.subarray(0, from), bytes.subarray(to)]);
   if (kind === "remove") bytes = undefined;
-  const intactFrom = kind === "truncate" || kind === "remove" ? intact.length : to;
-  return { text: `${kind} ${from} to ${to} of ${intact.length}`, bytes, intactFrom };
+  return { text: `${kind} ${from} to ${to} of ${intact.length}`, bytes };
 }
 
 /** Calls `check` with each damage in turn. */
@@ -104,12 +99,6 @@ async function read(location: string, until: RestoreTarget, identityFile = ""): 
   ).catch((error: unknown) => (error instanceof CliFailure ? error.message : Promise.reject(error)));
 }
 
-async function lastRecordOf(path: string): Promise<number> {
-  await using reader = await SegmentReader.open(path, memoryFile(await readFile(path)));
-  for await (const _ of reader.batches());
-  return reader.position.recordAt;
-}
-
 test.each([
   ["a directory", 160],
   ["a bucket", 40],
@@ -122,17 +111,15 @@ test.each([
   });
   const { directory, revision: newest } = cluster.log;
   const restore = (until: RestoreTarget) => read(directory, until, key?.identityFile);
-  const paths = await cluster.paths(/\.(db|log|head)/);
+  await cluster.backups.stop();
+  const paths = await cluster.paths(/./);
   const lastSegment = (await cluster.paths(/\.log/)).at(-1)!;
   const [olderBackup] = (await cluster.archive.backups(Date.now())).map(({ name }) => name);
-  const lastRecordAt = kind === "a directory" ? await lastRecordOf(lastSegment) : 0;
   const outcomes = new Set<string>();
-  await withEachDamage([...paths, lastSegment], runs(count), async (path, damage, random) => {
+  await withEachDamage([...paths, lastSegment], runs(count), async (path, _, random) => {
     const found = await restore({ kind: "newest" });
-    const mayBeTorn =
-      path === lastSegment && (kind === "a directory" ? damage.intactFrom > lastRecordAt : !damage.bytes);
     if (path.includes(olderBackup!)) expect(found).toBe(newest);
-    if (typeof found === "number" && !mayBeTorn) expect(found).toBe(newest);
+    if (typeof found === "number") expect(found).toBe(newest);
     if (typeof found === "string" && path.includes(".db")) expect(found).toContain(path);
     else if (typeof found === "string") {
       const revision = Number(/restore with --to-revision (\d+)$/.exec(found)?.[1]);

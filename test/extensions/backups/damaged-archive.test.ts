@@ -75,8 +75,10 @@ test("a revision before the oldest backup or after the newest is refused with th
 
 test("a crash in the middle of a write does no harm, and the next process continues after it", async () => {
   await member.snapshot();
-  put(member, 3);
-  await member.restart();
+  put(member, 2);
+  await member.archiver.flush();
+  put(member, 1);
+  await member.crash();
   const [first] = await segments();
   await change(first!, (bytes) => bytes.subarray(0, bytes.length - 3));
   const { mvcc } = await restored(directory.path, { kind: "newest" });

@@ -2,6 +2,7 @@
 
 import { expect, test } from "vitest";
 import { utf8Bytes } from "../../../src/base/bytes.js";
+import { silentLogger } from "../../../src/base/logger.js";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { endOfLog } from "../../../src/extensions/backups/log-end.js";
 import { writerOf } from "../../../src/extensions/backups/storage/open-archive.js";
@@ -70,7 +71,9 @@ test.each([
   await member.restart();
   const { archive, clusterId, memberId, label, nowMs } = member;
   const head = { clusterId, previous: { ...previous, ...other }, ...label };
-  await (await writerOf(archive, nodeClock).openLog(backup!, head, memberId)).close();
+  await (
+    await writerOf(archive, { clock: nodeClock, logger: silentLogger }).openLog(backup!, head, memberId)
+  ).close();
   await using reader = await archive.openSegment((await archive.backups(nowMs)).at(-1)!.segments.at(-1)!);
   expect(await Array.fromAsync(reader.batches())).toMatchObject(Array(kept).fill({ entries: [] }));
 });

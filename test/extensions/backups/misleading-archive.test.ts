@@ -83,8 +83,14 @@ describe("an unreadable segment", () => {
     await denyLastSegment(cluster);
     await expect(cluster.find()).rejects.toThrow("permission denied");
     const [series] = await listRestorable(cluster.log.directory, Date.now());
-    const chosen = await findRestore(series!.location, newest, { identityFile: "", logger: silentLogger });
-    expect(chosen).toMatchObject({ revision: 3, warning: expect.stringContaining("permission denied") });
+    const choose = () => findRestore(series!.location, newest, { identityFile: "", logger: silentLogger });
+    await expect(choose()).rejects.toThrow(/permission denied.*--to-revision 3$/);
+    // Without a marker, nothing shows that the segment is of this series.
+    await rm((await cluster.paths(/^00-end/))[0]!);
+    expect(await choose()).toMatchObject({
+      revision: 3,
+      warning: expect.stringContaining("permission denied"),
+    });
   });
 
   test("is listed as a gap", async () => {

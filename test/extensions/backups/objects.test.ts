@@ -81,7 +81,7 @@ describe("while the old cluster still writes", () => {
 });
 
 describe("requests", () => {
-  test("are 15 a minute under load, however often the Raft log is compacted", async () => {
+  test("are 20 a minute under load, however often the Raft log is compacted", async () => {
     const cluster = await running();
     cluster.requests.length = 0;
     for (let second = 0; second < 60; second++) {
@@ -90,7 +90,7 @@ describe("requests", () => {
       await cluster.pass(1_000);
       expect(cluster.log.applied - cluster.backups.archivedIndex).toBeLessThan(4);
     }
-    expect(cluster.requests).toHaveLength(15);
+    expect(cluster.requests).toHaveLength(20);
   });
 
   test("are at most one a minute when idle, and the log's age stays known", async () => {
@@ -215,7 +215,7 @@ describe("retention", () => {
   ])("with an age of $ageMsMax ms keeps $range", async ({ ageMsMax, range, left }) => {
     const cluster = await running({ intervalMs: hourMs, ageMsMax });
     expect(await afterHours(cluster, 5)).toEqual([range]);
-    const backups = (await cluster.paths(/./)).map((path) => /m1-2020[^.]*/.exec(path)![0]);
+    const backups = (await cluster.paths(/^(?!00-end)/)).map((path) => /m1-2020[^.]*/.exec(path)![0]);
     expect(new Set(backups).size).toBe(left);
   });
 
@@ -257,7 +257,7 @@ describe("encryption", () => {
     cluster.put();
     await (await cluster.start({ recipientsFile, name: "m2" })).write(1);
     expect([await cluster.ranges(), (await cluster.paths(snapshots)).length]).toEqual([["2-7"], 1]);
-    for (const path of await cluster.paths(/(?<!head)$/))
+    for (const path of await cluster.paths(/^(?!00-end).*(?<!head)$/))
       expect(await readFile(path, "latin1")).toMatch(/^age-encryption/);
     const [files] = await cluster.archive.backups(Date.now());
     for (const head of files!.segments)

@@ -91,7 +91,7 @@ class Cluster {
         ...{ log, dataId, clock, random, upkeep: log, archive: log.archive },
         nextStep: nextTurn,
         replacement: neverReplaced,
-        writer: writerOf(log.archive, clock),
+        writer: writerOf(log.archive, { clock, logger: silentLogger }),
         hashKeys: () => log.hashKeys(),
         nameTimeline: async () => {},
         stalledMs: () => 0,
@@ -206,6 +206,8 @@ describe.each(Object.entries(firstClusters))("the backups of a cluster %s", (_na
 
   test("are restored without their logs, and still differ from those of an empty restart", async () => {
     await first();
+    // As in a copy of the snapshots alone.
+    for (const name of await files()) if (name.startsWith("00-end")) await rm(join(directory.path, name));
     for (const revision of [3, 2]) {
       await removeLogOf((await snapshots())[3 - revision]!);
       expect(await revisionOf(directory.path)).toBe(revision);

@@ -304,6 +304,24 @@ test("the log of a restored cluster is another one, also where it has entries wi
   expect((await backups.take()).site.index).toBe(3);
 });
 
+test("the standby reports a log whose last segment is lost, and continues when it is back", async () => {
+  const backups = await CopiedBackups.open();
+  await backups.member.snapshot();
+  await backups.put(10);
+  await backups.replace(await backups.files(""));
+  const { site } = await backups.take();
+  const { archiver, label } = backups.member;
+  await archiver.relabel({ ...label, origin: { ...label.origin!, dataIds: [backups.member.id, "other"] } });
+  await backups.put(2);
+  await backups.replace(await backups.files(""));
+  const last = (await backups.files(".log")).at(-1)!;
+  await backups.remove(last);
+  backups.slowness = 100;
+  await expect(backups.follow(site, () => 12)).rejects.toThrow("the log from entry 11 to 12 is missing");
+  await backups.replace([last]);
+  expect(await backups.follow(site, () => 12)).toEqual(numbers(1, 12));
+});
+
 test.each([
   ["a record", 0, 300],
   ["the head of a later backup", 1, 22],

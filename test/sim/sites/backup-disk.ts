@@ -46,8 +46,7 @@ export function simulatedBackupDisk(files: BackupFileMap, sleep: (us: number) =>
     list: async (_, options) =>
       [...files.keys()].map((path) => basename(path)).filter((name) => isListed(name, options)),
     space: async () => ({ freeBytes: 2 ** 40, totalBytes: 2 ** 40 }),
-    create: async (path) => {
-      await write(path, () => new Uint8Array());
+    append: async (path) => {
       return {
         writeFile: (bytes) => write(path, () => concatBytes([files.get(path) ?? new Uint8Array(), bytes])),
         datasync: () => sleep(writeUs),

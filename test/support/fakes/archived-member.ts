@@ -50,8 +50,7 @@ export function stateOf(store: RevisionStore): Promise<ReplicatedState> {
 /** Nobody stops these members, and Node.js throws when it collects a file that is still open. */
 const diskWithoutHandles: BackupDisk = {
   ...localDisk,
-  async create(path) {
-    await writeFile(path, "");
+  async append(path) {
     return { writeFile: (bytes) => appendFile(path, bytes), datasync: async () => {}, close: async () => {} };
   },
 };
@@ -197,13 +196,22 @@ export class ArchivedMember implements ArchivedLog {
     this.archiver = this.newArchiver();
   }
 
+  /** The same, but the old process only writes what it has, and closes nothing. */
+  async crash(): Promise<void> {
+    await this.archiver.flush();
+    this.archiver = this.newArchiver();
+  }
+
   private newArchiver(): LogArchiver {
     const failed = (error: unknown) => void this.failures.push(error);
     return new LogArchiver({
       nextStep: nextTurn,
       log: this,
       clock: this.clock,
-      writer: writerOf(directoryArchive(this.directory, diskWithoutHandles), this.clock),
+      writer: writerOf(directoryArchive(this.directory, diskWithoutHandles), {
+        clock: this.clock,
+        logger: silentLogger,
+      }),
       failed,
     });
   }

@@ -29,6 +29,9 @@ export interface WriteCost {
 export interface LogWriter {
   /** Each chunk continues the one before. `isBehind`: as many entries as it has are waiting after it. */
   write(chunk: LogChunk, backlog: { readonly isBehind: boolean }): Promise<WriteCost>;
+  /** Makes the written chunks durable. */
+  sync(): Promise<void>;
+  /** Also syncs. */
   close(): Promise<void>;
 }
 

@@ -1,5 +1,5 @@
 /** The file system of a backup directory. The simulator has its own. All methods fail with the errors of the system. */
-import { mkdir, open, readdir, rm, writeFile } from "node:fs/promises";
+import { constants, mkdir, open, readdir, rm, writeFile } from "node:fs/promises";
 import { directoryMode } from "../../../storage/directory.js";
 import { spaceOf } from "../../../storage/disk-space.js";
 import type { FileBytes } from "../../../storage/etcd/bbolt/reader.js";
@@ -42,8 +42,8 @@ export interface BackupDisk {
   /** The names of the files. */
   list(directory: string, options: ListOptions): Promise<string[]>;
   space(directory: string): Promise<{ readonly freeBytes: number; readonly totalBytes: number }>;
-  /** Truncates a file that exists. */
-  create(path: string): Promise<GrowingFile>;
+  /** Opens a file that exists. */
+  append(path: string): Promise<GrowingFile>;
   /** Creates an empty file, or fails with EEXIST. */
   createExclusively(path: string): Promise<void>;
   /** Atomic and durable. */
@@ -58,7 +58,7 @@ export const localDisk: BackupDisk = {
   makeDirectory: (directory) => mkdir(directory, { recursive: true, mode: directoryMode }),
   list: async (directory, options) => (await readdir(directory)).filter((name) => isListed(name, options)),
   space: spaceOf,
-  create: (path) => open(path, "w", 0o600),
+  append: (path) => open(path, constants.O_WRONLY | constants.O_APPEND),
   createExclusively: (path) => writeFile(path, "", { flag: "wx", mode: 0o600 }),
   replace: replaceFile,
   remove: (path) => rm(path, { force: true }),

@@ -5,10 +5,12 @@
 import { concatBytes } from "../../../base/bytes.js";
 import type { Clock } from "../../../core/ports/clock.js";
 import { unfinishedEnding } from "../../../storage/replace-file.js";
+import { archiveLimits } from "../limits.js";
 import type { Archive } from "./archive.js";
 import type { ArchiveWriter, LogChunk, LogWriter, WriteCost, WriteSchedule } from "./archive-writer.js";
 import type { BackupDisk, GrowingFile } from "./backup-disk.js";
 import { backupName, segmentName, snapshotEnding } from "./backup-files.js";
+import { streamOf } from "./object-store.js";
 import { type EntryId, encodeBatch, encodeSegmentStart, isSameEntry } from "./segment-format.js";
 import { isUnfinished, SegmentReader } from "./segment-reader.js";
 
@@ -16,7 +18,6 @@ type Stopwatch = Pick<Clock, "monotonicMs">;
 
 /** A disk that has failed is mostly full, and stays so for a while. */
 const pace: WriteSchedule = { writeMs: 0, writeBytes: 0, idleMs: 10_000, listMs: 0, retryMs: 600_000 };
-const syncMs = 10_000;
 /** A file that has reached this size takes no more, so that it can be copied elsewhere. */
 const segmentBytes = 64 * 1024 * 1024;
 
@@ -44,14 +45,9 @@ export function fileWriter(archive: Archive, disk: BackupDisk, clock: Stopwatch)
       const create = async (previous: EntryId): Promise<GrowingFile> => {
         const path = archive.pathOf(segmentName(backup, previous.index + 1, writer));
         const kept = await quietBatches(disk, path, previous);
-        const file = await disk.create(path);
-        try {
-          await file.writeFile(concatBytes([encodeSegmentStart({ ...head, previous }), ...kept]));
-          return file;
-        } catch (error) {
-          await file.close().catch(() => {});
-          throw error;
-        }
+        // Atomic, so that no crash leaves a segment without its head, or loses what it takes over.
+        await disk.replace(path, streamOf([encodeSegmentStart({ ...head, previous }), ...kept]));
+        return disk.append(path);
       };
       return new GrowingLog(await create(head.previous), head.previous, create, clock);
     },
@@ -94,12 +90,13 @@ class GrowingLog implements LogWriter {
     await this.file.writeFile(concatBytes(batches));
     this.sizeBytes += sizeBytes;
     this.last = last;
-    const nowMs = this.clock.monotonicMs();
-    if (nowMs - this.syncedMs >= syncMs) {
-      await this.file.datasync();
-      this.syncedMs = nowMs;
-    }
+    if (this.clock.monotonicMs() - this.syncedMs >= archiveLimits.syncMs) await this.sync();
     return { codecMs: 0 };
+  }
+
+  async sync(): Promise<void> {
+    this.syncedMs = this.clock.monotonicMs();
+    await this.file?.datasync();
   }
 
   async close(): Promise<void> {

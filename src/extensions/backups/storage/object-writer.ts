@@ -9,7 +9,10 @@ import { headObjectName, segmentObjectName, snapshotObjectName } from "./object-
 import { streamOf } from "./object-store.js";
 import { encodeSegmentStart } from "./segment-format.js";
 
-/** Requests cost money: these times give 15 a minute under load, and less than one without. An upload has 6 of the 10 s that may be lost. */
+/**
+ * Requests cost money: these times give 15 objects and 5 end markers a minute under load, and less than one request without. An upload has
+ * 6 of the 10 s that may be lost.
+ */
 const pace: WriteSchedule = {
   writeMs: 4_000,
   writeBytes: 8 * 1024 * 1024,
@@ -92,6 +95,7 @@ export function objectWriter(archive: Archive, clock: Stopwatch): ArchiveWriter 
           previous = chunk.last;
           return cost;
         },
+        sync: async () => {},
         close: async () => {},
       };
     },

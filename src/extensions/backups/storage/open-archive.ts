@@ -1,11 +1,11 @@
 /** Opens the backups that flags name. The code for buckets and for encryption is loaded only if they need it. */
 
-import type { Clock } from "../../../core/ports/clock.js";
 import type { BufferPool } from "../../../memory/port.js";
 import { Archive } from "./archive.js";
 import type { ArchiveWriter } from "./archive-writer.js";
 import { localDisk } from "./backup-disk.js";
 import { directoryStore } from "./directory-store.js";
+import { type EndMarkerDeps, withEndMarkers } from "./end-markers.js";
 import { fileWriter } from "./file-writer.js";
 import { type ObjectCodec, objectCodec } from "./object-codec.js";
 import { isUrl } from "./object-store.js";
@@ -38,11 +38,11 @@ export function directoryArchive(directory: string, disk = localDisk, codec = ob
 }
 
 /** Chooses between growing files and whole objects. Only an unencrypted file can grow. */
-export function writerOf(archive: Archive, clock: Pick<Clock, "monotonicMs">): ArchiveWriter {
+export function writerOf(archive: Archive, deps: EndMarkerDeps): ArchiveWriter {
   const { disk, codec } = archive;
-  return disk !== undefined && codec.fingerprint === ""
-    ? fileWriter(archive, disk, clock)
-    : objectWriter(archive, clock);
+  const isPlain = disk !== undefined && codec.fingerprint === "";
+  const writer = isPlain ? fileWriter(archive, disk, deps.clock) : objectWriter(archive, deps.clock);
+  return withEndMarkers(writer, archive, deps);
 }
 
 async function codecOf({ recipientsFile, identityFile }: KeyFiles, pool?: BufferPool): Promise<ObjectCodec> {
