@@ -32,18 +32,15 @@ const floorMax = 4e15;
 const termMs = 100;
 
 /**
- * A revision that no cluster has given to a write. It grows with the wall clock, faster than a cluster writes, so it is also above a timeline
- * that nobody knows of: that of an abandoned failover, or of another restore. And it exceeds what can have been written since `known`, with
- * one more second for the clocks.
+ * A revision that no cluster has given to a write: the floor, which grows with the wall clock faster than a cluster writes. So it is also
+ * above a timeline that nobody knows of, such as that of another restore. A margin on top would break that for the next one.
+ *
+ * Only a store that was ahead of the floor, as with a wrong clock, gets one: what it can have written since `known`, or else in an hour.
  */
 export function firstUnusedRevision({ revision, ageMs }: LastKnownRevision, nowMs: EpochMs): Revision {
-  const elapsed = writesIn((nowMs - floorFromMs) / 1_000, (floorSlowsMs - floorFromMs) / 1_000);
-  const floor = Math.min(Math.round(elapsed), floorMax);
-  // A guess at the age would lead above the floor, where the next restore of an older backup would not follow. So it is only for a
-  // store that is above it already, as with a wrong clock.
-  if (ageMs === undefined && revision + 1 < floor) return floor;
+  if (revision + 1 < floorAt(nowMs - (ageMs ?? 0))) return floorAt(nowMs);
   const seconds = ageMs === undefined ? peakSeconds : 1 + Math.ceil(ageMs / 1_000);
-  return Math.max(revision + Math.min(writesIn(seconds, peakSeconds), lostMax), floor);
+  return Math.max(revision + Math.min(writesIn(seconds, peakSeconds), lostMax), floorAt(nowMs));
 }
 
 /**
@@ -52,6 +49,11 @@ export function firstUnusedRevision({ revision, ageMs }: LastKnownRevision, nowM
  */
 export function firstUnusedTerm(nowMs: EpochMs): Term {
   return Math.floor((nowMs - floorFromMs) / termMs);
+}
+
+function floorAt(timeMs: EpochMs): Revision {
+  const writes = writesIn((timeMs - floorFromMs) / 1_000, (floorSlowsMs - floorFromMs) / 1_000);
+  return Math.min(Math.round(writes), floorMax);
 }
 
 function writesIn(seconds: number, atPeakSeconds: number): number {

@@ -70,6 +70,13 @@ test.each([2027, 2040])(
   },
 );
 
+test("a failover after an hour's lag leaves room for the restore of an older backup", () => {
+  const nowMs = Date.UTC(2030, 0, 1);
+  const revision = firstUnusedRevision({ revision: 7 }, nowMs - 3_700_000) + 500;
+  const promoted = firstUnusedRevision({ revision, ageMs: 3_600_000 }, nowMs);
+  expect(firstUnusedRevision({ revision: 7 }, nowMs + 1_000)).toBeGreaterThan(promoted + 20_000);
+});
+
 test("with a clock that is far behind, a restore still skips more than a billion revisions", () => {
   for (const [revision, nowMs] of [
     [7, 0],
