@@ -366,7 +366,11 @@ export interface MembersResponse {
     | boolean
     | undefined;
   /** The same, because it runs on an old copy of its volume. */
-  isRolledBack?: boolean | undefined;
+  isRolledBack?:
+    | boolean
+    | undefined;
+  /** How far the member has seen its peers get. */
+  watermarks: Watermark[];
 }
 
 export interface BackupReport {
@@ -3409,6 +3413,7 @@ function createBaseMembersResponse(): MembersResponse {
     removed: [],
     isOutdated: undefined,
     isRolledBack: undefined,
+    watermarks: [],
   };
 }
 
@@ -3459,6 +3464,9 @@ export const MembersResponse: MessageFns<MembersResponse> = {
     }
     if (message.isRolledBack !== undefined) {
       writer.uint32(144).bool(message.isRolledBack);
+    }
+    for (const v of message.watermarks) {
+      Watermark.encode(v!, writer.uint32(154).fork()).join();
     }
     return writer;
   },
@@ -3580,6 +3588,14 @@ export const MembersResponse: MessageFns<MembersResponse> = {
             }
 
             message.isRolledBack = reader.bool();
+            continue;
+          }
+          case 19: {
+            if (tag !== 154) {
+              break;
+            }
+
+            message.watermarks.push(Watermark.decode(reader, reader.uint32()));
             continue;
           }
         }

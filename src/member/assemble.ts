@@ -204,7 +204,8 @@ function connect<Peers extends MemberPeers>(
     watermarks,
     ...events
   }: PartContext<"core" | "driver"> &
-    Pick<PeerDeps, "knownPeers" | "watermarks"> &
+    Pick<PeerDeps, "knownPeers"> &
+    Pick<MemberParts, "watermarks"> &
     Pick<PeerEvents, "removed" | "twin">,
 ): Peers {
   const followLog = (): void => knownPeers.follow(core.raft.state.log);
@@ -223,7 +224,9 @@ function connect<Peers extends MemberPeers>(
       feedsEtcd: (id) =>
         core.logCompaction.feedsEtcd && (core.logCompaction.isOpen || core.state.membership.runsEtcd(id)),
       events: {
-        message: (message) => driver.push({ type: "message", message }),
+        message: (message) => {
+          if (watermarks.admits(message, core.raft.state.term)) driver.push({ type: "message", message });
+        },
         unreachable: (peer) => driver.push({ type: "unreachable", peer }),
         gone: (peer) => driver.peerGone(peer),
         ...events,

@@ -1,6 +1,6 @@
 /** What `quorate why` says where the members of one list have the data of two clusters. Both sides use the same words. */
 
-import type { Index, MemberId } from "../../base/brand.js";
+import type { MemberId } from "../../base/brand.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import { noDataText } from "../../base/etcd/refusal-texts.js";
 import { quorumOf } from "../../base/quorum.js";
@@ -13,7 +13,7 @@ import type { Peer } from "../ports/peer-transport.js";
 import type { InitialAddress } from "../ports/self-managed.js";
 import type { EntryId } from "../raft/raft-log.js";
 import { relationOf } from "../timelines/identity.js";
-import { answeringMember, hasJoined, sharesUrl } from "./origin.js";
+import { answeringMember, hasJoined, isOnOldVolume, sharesUrl } from "./origin.js";
 
 export interface Conflict {
   readonly kind: "survivor" | "foreign" | "twin" | "rolledBack" | "replaced";
@@ -22,7 +22,7 @@ export interface Conflict {
   readonly advice: string;
 }
 
-type ConflictSide = Pick<ClusterDirectory, "members" | "origin" | "isOutdated">;
+type ConflictSide = Pick<ClusterDirectory, "members" | "origin" | "isOutdated" | "isRolledBack">;
 
 interface ConflictSides {
   /** What the member with the other data answers. Undefined while it is silent. */
@@ -77,8 +77,17 @@ export function foreignConflict(
       `"snapshot save" still works there. To continue with them instead, stop the members that serve, for good, and restart ${shown}`,
     );
   const force = forceAdvice(shown, sides);
+  const isBranch = origin && peers.origin && relationOf(origin, peers.origin) === "branch";
+  const witness = answeringMember(peers)?.name;
+  if (isBranch && single.isRolledBack && witness)
+    return conflict(
+      `come from an old copy of its volume, and have diverged from those of ${witness}, so it has stopped serving`,
+      `Keep them with "snapshot save" at ${shown}. If ${witness} has no leader, start its peers that are down. If too few have their data, ` +
+        `force only the most up-to-date one: ${forceAdvice(witness, { single: peers, initialMembers: sides.initialMembers })}. ` +
+        `To continue with the data of ${shown} instead, stop ${witness} and the members that share its data, for good, and then: ${force}`,
+    );
   // Peers with the same data ids believe a forced member that it has removed them.
-  if (origin && peers.origin && relationOf(origin, peers.origin) === "branch")
+  if (isBranch)
     return conflict(
       "have diverged from those of its peers, as after a start on old volumes, and are kept",
       `To continue with them instead, which stops its peers and gives up the writes that only those have: ${force}`,
@@ -120,20 +129,17 @@ export function twinConflict({ id, name, peerUrls }: MemberRecord, urls?: readon
 }
 
 export interface RollbackFindings {
-  readonly own: ConflictSide & Pick<MemberRecord, "id" | "name"> & { readonly applied: Index };
+  readonly own: ConflictSide & Pick<MemberRecord, "id" | "name">;
   readonly lacked: EntryId;
-  /** Undefined until they were asked. Only a member that speaks with this one tells its vitals. */
+  /** Undefined until they were asked. Only a member that speaks with this one tells its vitals, and it may take long. */
   readonly others:
     | readonly {
         readonly member: MemberRecord;
-        readonly directory: (ConflictSide & Pick<ClusterDirectory, "isRolledBack">) | undefined;
-        readonly vitals: Pick<Vitals, "applied" | "hasLeader"> | undefined;
+        /** Undefined for silence, and for a process with the data of another cluster. */
+        readonly directory: ConflictSide | undefined;
+        readonly vitals: Pick<Vitals, "hasLeader"> | undefined;
       }[]
     | undefined;
-}
-
-export function rollbackEvidence({ index }: EntryId): string {
-  return `the Raft log lacks entry ${index}, which this member once had`;
 }
 
 export function rollbackConflict(
@@ -147,22 +153,25 @@ export function rollbackConflict(
     advice,
   });
   if (others === undefined) return conflict("the answers of the other members", "Ask again");
-  if (others.some(({ vitals }) => vitals?.hasLeader))
+  const running = others.filter(({ directory }) => directory && !isOnOldVolume(directory));
+  const hasQuorum =
+    running.filter(({ member }) => !member.isLearner).length >= quorumOf(votersOf(own.members).length);
+  // A member that runs may have a leader without saying so: it is slow, or it is etcd.
+  if (running.some(({ vitals }) => vitals?.hasLeader ?? hasQuorum))
     return conflict(
       "its rebuild",
       `If this lasts, run "quorate member repair ${own.id.toString(16)}" at another member. ${besideEtcdAdvice}`,
     );
-  const voters = others.filter(({ member }) => !member.isLearner);
-  if (voters.filter(({ vitals }) => vitals !== undefined).length >= quorumOf(votersOf(own.members).length))
+  if (hasQuorum)
     return conflict("a leader", "The other members must reach each other. Their leader then rebuilds it");
-  const survivors = others.flatMap(({ member: { name }, directory, vitals }) =>
-    directory && vitals ? { ...directory, name, applied: vitals.applied } : [],
+  const survivors = running.map(({ member: { name }, directory }) => ({ ...directory!, name }));
+  const newest = [...survivors, own].reduce((best, one) =>
+    lastCommitted(one.origin) > lastCommitted(best.origin) ? one : best,
   );
-  const newest = [...survivors, own].reduce((best, one) => (one.applied > best.applied ? one : best));
   const force = forceAdvice(newest.name, { single: newest, initialMembers });
   const accept = `continue without the writes that ${newest.name} lacks (force only one member): ${force}`;
-  const needed = voters
-    .flatMap(({ member, directory, vitals }) => (vitals || directory?.isRolledBack ? [] : member.name))
+  const needed = others
+    .flatMap(({ member, directory }) => (member.isLearner || directory ? [] : member.name))
     .sort()
     .join(" and ");
   if (needed === "") return conflict("an operator", `Too few members have their latest data. To ${accept}`);
@@ -171,6 +180,8 @@ export function rollbackConflict(
     `Start ${needed}, which may have the only copy of acknowledged writes. The cluster then rebuilds ${own.name}. Only if those data are lost for good, ${accept}`,
   );
 }
+
+const lastCommitted = (origin: ConflictSide["origin"]) => origin?.terms?.at(-1)?.last ?? 0;
 
 /** `time`: when the restored cluster began to save its backups at `location`. */
 export function replacedConflict(member: MemberId, location: string, time: string): Conflict {

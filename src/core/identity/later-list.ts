@@ -2,16 +2,14 @@
  * Orders two member lists of one cluster. An id is a learner, then a voter, then removed, and never goes back. So the lists of one log
  * have an order that needs no index.
  *
- * Example: m0 and m1 start on volumes from before m3 and m4 were added. They are a quorum of their list of three, while m2, m3 and m4 are
- * one of the later list of five.
+ * Example: m0 and m1 start on volumes from before m3 and m4 were added. They are a quorum of their list of three, while m2, m3 and m4 have
+ * the later list of five.
  */
 import { assert } from "../../base/assert.js";
 import type { MemberId } from "../../base/brand.js";
-import { quorumOf } from "../../base/quorum.js";
 import { type MemberRecord, votersOf } from "../membership/member-record.js";
 import type { ClusterDirectory } from "../ports/peer-rpcs.js";
 import { relationOf } from "../timelines/identity.js";
-import { answeringMember, kinshipOf } from "./origin.js";
 
 type MemberList = Pick<ClusterDirectory, "clusterId" | "members" | "removed" | "origin">;
 
@@ -37,20 +35,7 @@ function stageIn({ members, removed }: MemberList, id: MemberId): number {
 }
 
 /**
- * True if the voters of `later` that answer on a later list are its quorum, or as many as `own` has voters. Fewer may be left over from
- * a cluster that was rolled back on purpose.
- */
-export function outweighs(later: MemberList, answers: readonly MemberList[], own: OwnList): boolean {
-  const answering = answers
-    .filter((answer) => isLater(answer, own) && kinshipOf(answer.origin, later.origin) === "own")
-    .map((answer) => answeringMember(answer)?.id);
-  const voters = votersOf(later.members);
-  const count = voters.filter(({ id }) => answering.includes(id)).length;
-  return count > 0 && count >= Math.min(quorumOf(voters.length), votersOf(own.members).length);
-}
-
-/**
- * True if `other` lists the only voter `own` as it is here. A cluster that has grown from a copy of it, as for staging, still has its
+ * True if `other` lists the member `own` as it is here. A cluster that has grown from a copy of it, as for staging, still has its
  * peer URLs, and so calls it too. But the copy has published its own client URLs.
  */
 export function hasGrownFrom({ members }: Pick<MemberList, "members">, own: MemberRecord): boolean {

@@ -15,11 +15,10 @@ import { assert } from "../../base/assert.js";
 import type { EpochMs, Index, MemberId } from "../../base/brand.js";
 import type { MemberRecord } from "../membership/member-record.js";
 import type { MemberOrigin } from "../ports/peer-rpcs.js";
-import type { EntryId } from "../raft/raft-log.js";
 import { type Origin, relationOf } from "../timelines/identity.js";
 import { hasJoined, isAwaited, kinshipOf } from "./origin.js";
 import { type CommittedLog, haveDiverged, type TermSpan, TermSpans } from "./term-spans.js";
-import type { StoredWatermarks, Watermark } from "./watermarks.js";
+import type { StoredWatermark, StoredWatermarks, Watermark } from "./watermarks.js";
 
 /** Where the data of a member come from. */
 export interface Lineage {
@@ -51,7 +50,7 @@ export interface LineageRecord extends Lineage {
   /** The forced ids that this member has replaced by forcing. */
   readonly formerForcedIds?: readonly string[];
   /** The watermarks, by data id. The own one is there only if the log has lacked it. */
-  readonly watermarks?: Readonly<Record<string, EntryId>>;
+  readonly watermarks?: Readonly<Record<string, StoredWatermark>>;
 }
 
 /** "empty": no backup, and no entry of a leader. Undefined: data that nothing ties to a cluster. */
@@ -118,6 +117,10 @@ export class KnownPeers implements Lineage, StoredWatermarks {
     return this.record.formerForcedIds ?? [];
   }
 
+  get outline(): readonly TermSpan[] {
+    return this.terms.all;
+  }
+
   /** False if this member has never heard of a survivor. */
   get knowsSurvivors(): boolean {
     return this.record.survivors !== undefined;
@@ -132,7 +135,7 @@ export class KnownPeers implements Lineage, StoredWatermarks {
     const awaited = survivors.flatMap((id) => log.member(idOf(id)) ?? []).filter(isAwaited);
     return {
       ...storedOrigin({ ...this.record, known: Object.fromEntries(joined) }, memberId),
-      terms: this.terms.all,
+      terms: this.outline,
       dataId,
       processId: this.processId,
       sinceMs,
@@ -199,7 +202,7 @@ export class KnownPeers implements Lineage, StoredWatermarks {
     });
   }
 
-  watermarkOf(dataId: string): Watermark | undefined {
+  watermarkOf(dataId: string): (Watermark & StoredWatermark) | undefined {
     const entry = this.record.watermarks?.[dataId];
     return entry && { dataId, ...entry };
   }
@@ -209,14 +212,21 @@ export class KnownPeers implements Lineage, StoredWatermarks {
     return this.watermarkOf(this.record.known[peer.toString(16)] ?? "");
   }
 
+  /** Those of all peers that this member has met, removed ones included. */
+  get peerWatermarks(): readonly Watermark[] {
+    const dataIds = Object.values(this.record.known).filter((dataId) => dataId !== this.dataId);
+    return dataIds.flatMap((dataId) => this.watermarkOf(dataId) ?? []);
+  }
+
   /**
    * Ignores a watermark that a later one has overtaken, and one of data that this member has never met. That of a peer counts at once, and
    * is kept by the next `saveWatermarks`.
    */
-  noteWatermark({ dataId, term, index }: Watermark): void {
+  noteWatermark(watermark: Watermark & StoredWatermark): void {
+    const { dataId, ...entry } = watermark;
     const isKnown = dataId === this.dataId || Object.values(this.record.known).includes(dataId);
-    if (!isKnown || index <= (this.watermarkOf(dataId)?.index ?? 0)) return;
-    this.record = { ...this.record, watermarks: { ...this.record.watermarks, [dataId]: { term, index } } };
+    if (!isKnown || entry.index <= (this.watermarkOf(dataId)?.index ?? 0)) return;
+    this.record = { ...this.record, watermarks: { ...this.record.watermarks, [dataId]: entry } };
     this.hasUnsavedWatermark = true;
     if (dataId === this.dataId) this.saveWatermarks();
   }

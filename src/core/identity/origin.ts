@@ -33,13 +33,30 @@ export function hasCluster({ members, origin }: ClusterDirectory): boolean {
   return members.some(hasJoined) || origin?.isRestored === true;
 }
 
+/** True if `answer`, from the peer URL of an awaited `member`, may have the data of a cluster that was there before the own one. */
+export function maySurvive(
+  member: MemberRecord,
+  answer: ClusterDirectory,
+  { clusterId, origin }: { readonly clusterId: ClusterId; readonly origin: MemberOrigin },
+): boolean {
+  if (origin.isRestored || !isAwaited(member) || !hasCluster(answer)) return false;
+  // An outdated DNS record can lead to a member of any cluster.
+  const ownsUrl = answer.members.some((listed) => sharesUrl(listed, member));
+  return ownsUrl && isEarlier(answer, { clusterId, sinceMs: origin.sinceMs });
+}
+
 /**
  * True if the other cluster was bootstrapped before the own one, so that a member which is started alone by mistake stops nobody. If neither
  * knows when, the same flags are the sign of a second bootstrap.
  */
-export function isEarlier(other: ClusterDirectory, own: { clusterId: ClusterId; sinceMs: number }): boolean {
+function isEarlier(other: ClusterDirectory, own: { clusterId: ClusterId; sinceMs: number }): boolean {
   const sinceMs = other.origin?.sinceMs ?? 0;
   return sinceMs === own.sinceMs ? other.clusterId === own.clusterId : sinceMs < own.sinceMs;
+}
+
+/** True if the answering member has stopped serving, because others have gone further. */
+export function isOnOldVolume(answer: Pick<ClusterDirectory, "isOutdated" | "isRolledBack">): boolean {
+  return answer.isOutdated === true || answer.isRolledBack === true;
 }
 
 /** What tells one process of a member from another. */

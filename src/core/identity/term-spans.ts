@@ -12,7 +12,7 @@
 import { assert } from "../../base/assert.js";
 import type { Index, Term } from "../../base/brand.js";
 import { crc32c } from "../../base/crc32c.js";
-import type { RaftLog } from "../raft/raft-log.js";
+import type { EntryId, RaftLog } from "../raft/raft-log.js";
 
 /** The entries `first` to `last` are committed, and have this term. */
 export interface TermSpan {
@@ -35,6 +35,14 @@ const bootstrapTerm = 1;
 
 export function haveDiverged(one: readonly TermSpan[], other: readonly TermSpan[]): boolean {
   return one.some((a) => other.some((b) => contradict(a, b)));
+}
+
+/** The outline of the log that ends with the committed entry `last`. Empty unless `spans` have begun its term by then. */
+export function outlineUpTo({ term, index }: EntryId, spans: readonly TermSpan[]): readonly TermSpan[] {
+  const at = spans.findIndex((span) => span.term === term && span.first <= index);
+  const span = spans[at];
+  if (span === undefined) return [];
+  return [...spans.slice(0, at), { ...span, last: index, checksum: index > span.first ? span.checksum : 0 }];
 }
 
 function contradict(a: TermSpan, b: TermSpan): boolean {

@@ -156,6 +156,8 @@ export interface ClusterDirectory {
   readonly isOutdated?: boolean | undefined;
   /** The same, because it runs on an old copy of its volume. */
   readonly isRolledBack?: boolean | undefined;
+  /** How far the answering member has seen its peers get. Absent for etcd, and if there are none. */
+  readonly watermarks?: readonly Watermark[] | undefined;
 }
 
 /** What a member tells of its data, so that others know its cluster from one with the same flags. */

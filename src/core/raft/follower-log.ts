@@ -7,13 +7,6 @@ import { acknowledge } from "./replication.js";
 import type { RaftState } from "./state.js";
 import type { Snapshot } from "./types.js";
 
-/** A member has lost entries that it had acknowledged. */
-export class RolledBackError extends Error {
-  constructor(evidence: string) {
-    super(`${evidence}: its volume was rolled back`);
-  }
-}
-
 export function handleAppend(state: RaftState, message: AppendMessage): void {
   const { log } = state;
   const { from: to, index, logTerm, entries, commit } = message;
@@ -37,11 +30,6 @@ export function handleAppend(state: RaftState, message: AppendMessage): void {
 }
 
 export function handleHeartbeat(state: RaftState, message: HeartbeatMessage): void {
-  // A leader names only entries that this member has acknowledged.
-  if (message.commit > state.log.lastIndex())
-    throw new RolledBackError(
-      `the Raft log ends at entry ${state.log.lastIndex()}, but this member has acknowledged entry ${message.commit}`,
-    );
   state.log.commitTo(message.commit);
   state.log.decideTo(message.decided ?? 0);
   const { from: to, context } = message;

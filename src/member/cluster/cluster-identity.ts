@@ -23,15 +23,17 @@ import {
 import { hasGrownFrom, isLater, type OwnList } from "../../core/identity/later-list.js";
 import type { KnownPeers, OwnData } from "../../core/identity/lineage.js";
 import {
-  hasCluster,
+  answeringMember,
   hasJoined,
   isAwaited,
-  isEarlier,
+  isOnOldVolume,
   isTwin,
   type Kinship,
   kinshipOf,
+  maySurvive,
   sharesUrl,
 } from "../../core/identity/origin.js";
+import type { Watermarks } from "../../core/identity/watermarks.js";
 import { type MemberRecord, votersOf } from "../../core/membership/member-record.js";
 import type { ClusterDirectory, MemberOrigin } from "../../core/ports/peer-rpcs.js";
 import type { Peer } from "../../core/ports/peer-transport.js";
@@ -49,6 +51,7 @@ const strangerLooks = 10;
 
 interface IdentityDeps extends PartContext<"core" | "driver" | "peers" | "describeAt" | "logger" | "fail"> {
   readonly knownPeers: KnownPeers;
+  readonly watermarks: Pick<Watermarks, "read" | "lacked">;
   readonly requests: Pick<MemberRequests, "linearize" | "withdraw">;
   readonly removed: () => void;
   readonly selfManaged?: Pick<SelfManagedPort, "initialMembers" | "survey"> | undefined;
@@ -57,6 +60,8 @@ interface IdentityDeps extends PartContext<"core" | "driver" | "peers" | "descri
 export class ClusterIdentity implements IdentityChecks {
   /** Another process has answered with these data at the stored peer URL. That one's restart ends no stop. */
   isTwin = false;
+  /** The members that have answered the last search, and that the log does not know. */
+  unlisted: readonly MemberRecord[] = [];
   private rollback: Conflict | undefined;
   private replacement: Conflict | undefined;
   /** The last answers of the peers that run in another cluster. */
@@ -93,7 +98,7 @@ export class ClusterIdentity implements IdentityChecks {
     return this.origin.isRestored ? undefined : "empty";
   }
 
-  get list(): OwnList {
+  get list(): OwnList & { readonly origin: MemberOrigin } {
     const { membership, origin } = this;
     const { formerForcedIds } = this.deps.knownPeers;
     const [members, removed] = [membership.members(), membership.removedIds()];
@@ -192,7 +197,7 @@ export class ClusterIdentity implements IdentityChecks {
     const foreign = list.members.filter(({ id }) => this.foreign.has(id));
     if (foreign.length === 0) return called && this.isOnlyVoter ? [calledConflict(own, called.by)] : [];
     const answerOf = ({ id }: MemberRecord) => this.foreign.get(id)!;
-    if (this.isOutvotedBy(foreign.filter((member) => !answerOf(member).isOutdated)))
+    if (this.isOutvotedBy(foreign.filter((member) => !isOnOldVolume(answerOf(member)))))
       return [foreignConflict(own, beside(answerOf(foreign[0]!)))];
     return foreign.map((member) => foreignConflict(member, { ...sides, single: answerOf(member) }));
   }
@@ -292,25 +297,25 @@ export class ClusterIdentity implements IdentityChecks {
 
   private async searchLaterCluster(): Promise<void> {
     if (this.isSearching || this.isOutdated) return;
-    const { selfManaged } = this.deps;
-    // The peers in an old list may all be gone, and the only voter has none.
-    const asksFlags =
-      selfManaged && (this.called || (this.isOnlyVoter && selfManaged.initialMembers.length > 1));
-    const stranger = this.isOnlyVoter ? this.called?.by : undefined;
-    if (!asksFlags && !stranger && this.foreign.size === 0) return;
     this.isSearching = true;
-    const asked = asksFlags ? await selfManaged.survey() : [];
-    const grown = stranger && (await this.describe(stranger.urls));
-    const heard = [...this.foreign.values(), ...asked];
-    if (grown && hasGrownFrom(grown, this.membership.member(this.options.memberId)!)) heard.push(grown);
+    const heard = [...(await this.askUnlisted()), ...this.foreign.values()];
+    const answering = heard.flatMap((answer) => answeringMember(answer) ?? []);
+    this.unlisted = answering.filter(({ id }) => this.isStranger(id));
     for (const answer of heard) if (isLater(answer, this.list)) this.readRemoval(answer);
-    this.later = await findLaterCluster(heard, {
-      own: () => this.list,
-      describe: (urls) => this.describe(urls),
-      catchUp: () => this.catchUp(),
-    });
+    const deps = { ...this.deps, own: () => this.list, catchUp: () => this.catchUp() };
+    if (!this.isClosed) this.later = await findLaterCluster(heard, deps);
     this.isSearching = false;
     if (this.isOutdated && !this.isClosed) this.stop({});
+  }
+
+  /** The peers in an old list may all be gone, and the only voter has none. */
+  private async askUnlisted(): Promise<readonly ClusterDirectory[]> {
+    const [{ called }, { selfManaged }] = [this, this.deps];
+    const asksFlags = selfManaged && (called || (this.isOnlyVoter && selfManaged.initialMembers.length > 1));
+    const asked = asksFlags ? await selfManaged.survey() : [];
+    const answer = called && (await this.describe(called.by.urls));
+    const own = this.membership.member(this.options.memberId);
+    return answer && (own === undefined || hasGrownFrom(answer, own)) ? [...asked, answer] : asked;
   }
 
   private async examine(member: MemberRecord): Promise<void> {
@@ -323,16 +328,11 @@ export class ClusterIdentity implements IdentityChecks {
     if (kinship === "own") {
       this.deps.knownPeers.noteOwn(id);
       for (const survivor of answer.origin!.survivors) this.stopFor(survivor);
-    } else if (this.maySurvive(member, answer) && (kinship === "foreign" || (await this.hasOtherLog(answer))))
+    } else if (
+      maySurvive(member, answer, this.list) &&
+      (kinship === "foreign" || (await this.hasOtherLog(answer)))
+    )
       this.stopFor(id);
-  }
-
-  private maySurvive(member: MemberRecord, answer: ClusterDirectory): boolean {
-    const { isRestored, sinceMs } = this.origin;
-    if (isRestored || !isAwaited(member) || !hasCluster(answer)) return false;
-    // An outdated DNS record can lead to a member of any cluster.
-    const ownsUrl = answer.members.some((listed) => sharesUrl(listed, member));
-    return ownsUrl && isEarlier(answer, { clusterId: this.options.clusterId, sinceMs });
   }
 
   /** The proof that needs no ids: a member has joined there, and the newest state of this cluster says that it never has. */

@@ -1,42 +1,34 @@
 /**
- * Finds out that this member serves on an old copy of its volume, beside its own cluster (core/identity/later-list.ts).
+ * Finds out that this member serves on an old copy of its volume, beside members of its own cluster that have gone further. One of them is
+ * enough, with or without a quorum. Its answer has one of two proofs:
  *
- * A later member list alone proves nothing, because this member may only lag. But a linearizable read that begins after the answer brings
- * every change of the same log. If the list is still later then, there are two logs, and this one has a quorum too.
+ * - **A watermark that the log lacks** (core/identity/watermarks.ts).
+ * - **A later member list** (core/identity/later-list.ts), for members that have no watermark of this one. That alone proves nothing, because
+ *   this member may only lag. But a linearizable read that begins after the answer brings every change of the same log. If the list is still
+ *   later then, there are two logs, and this one has a quorum too.
  */
-import { isLater, type OwnList, outweighs } from "../../core/identity/later-list.js";
-import { votersOf } from "../../core/membership/member-record.js";
+import { isLater, type OwnList } from "../../core/identity/later-list.js";
+import { answeringMember } from "../../core/identity/origin.js";
+import type { Watermarks } from "../../core/identity/watermarks.js";
 import type { ClusterDirectory } from "../../core/ports/peer-rpcs.js";
 
 interface LaterClusterDeps {
   readonly own: () => OwnList;
-  /** Undefined for silence. */
-  readonly describe: (urls: readonly string[]) => Promise<ClusterDirectory | undefined>;
+  readonly watermarks: Pick<Watermarks, "read" | "lacked">;
   /** False if this member reaches no quorum. */
   readonly catchUp: () => Promise<boolean>;
 }
 
-/** The one of `heard` for which this member must stop, if any. */
+/** Hands the watermarks in `heard` on. If the log has them, returns the answer for whose list this member must stop, if any. */
 export async function findLaterCluster(
   heard: readonly ClusterDirectory[],
-  { own, describe, catchUp }: LaterClusterDeps,
+  { own, watermarks, catchUp }: LaterClusterDeps,
 ): Promise<ClusterDirectory | undefined> {
-  for (const later of heard) {
-    if (!isLater(later, own())) continue;
-    const answers: ClusterDirectory[] = [];
-    const isOutweighed = (): boolean => outweighs(later, answers, own());
-    // A silent voter delays nothing once enough others have answered.
-    await new Promise((resolve, reject) => {
-      const asked = votersOf(later.members).map(async ({ peerUrls }) => {
-        const answer = await describe(peerUrls);
-        if (answer !== undefined) answers.push(answer);
-        if (isOutweighed()) resolve(undefined);
-      });
-      Promise.all(asked).then(resolve, reject);
-    });
-    // Answers that come during the read can have changes that it lacks.
-    const before = [...answers];
-    if (isOutweighed() && (await catchUp()) && outweighs(later, before, own())) return later;
+  for (const answer of heard) {
+    const witness = answeringMember(answer);
+    // Whoever has removed a member has given up the writes that only that one had.
+    if (witness !== undefined && !own().removed?.includes(witness.id)) watermarks.read(answer);
   }
-  return undefined;
+  const findLater = () => heard.find((answer) => isLater(answer, own()));
+  return watermarks.lacked === undefined && findLater() && (await catchUp()) ? findLater() : undefined;
 }

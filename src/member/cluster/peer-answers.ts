@@ -44,6 +44,7 @@ export function peerAnswers(
         origin: identity.origin,
         isOutdated: identity.isOutdated,
         isRolledBack: deps.watermarks.lacked !== undefined,
+        watermarks: deps.knownPeers.peerWatermarks,
       };
     },
     knows: (id) => core.state.membership.member(id) !== undefined,

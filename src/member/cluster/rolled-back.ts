@@ -1,16 +1,18 @@
 /**
  * What a member does once it knows that it runs on an old copy of its volume (core/identity/watermarks.ts). It has no links and serves no
  * data. It keeps asking the other members, until they have a leader that rebuilds it, or an operator forces a cluster.
+ *
+ * If it has written beside other old volumes, no rebuild would continue its data. It then waits until an operator gives up one side.
  */
+import { limits } from "../../base/limits.js";
 import type { Vitals } from "../../core/health/vitals.js";
-import { type RollbackFindings, rollbackConflict, rollbackEvidence } from "../../core/identity/conflicts.js";
+import { foreignConflict, type RollbackFindings, rollbackConflict } from "../../core/identity/conflicts.js";
 import { isLater, type OwnList } from "../../core/identity/later-list.js";
-import { isSameProcess } from "../../core/identity/origin.js";
-import type { Watermarks } from "../../core/identity/watermarks.js";
+import { isSameProcess, kinshipOf } from "../../core/identity/origin.js";
+import { RolledBackError, type Watermarks } from "../../core/identity/watermarks.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { ClusterDirectory } from "../../core/ports/peer-rpcs.js";
 import type { SelfManagedPort } from "../../core/ports/self-managed.js";
-import { RolledBackError } from "../../core/raft/follower-log.js";
 import type { PartContext } from "../context.js";
 import type { Settings, Timers } from "../settings.js";
 import { type RepeatedTask, repeat } from "../timers/repeat.js";
@@ -20,7 +22,7 @@ interface RolledBackDeps extends PartContext<"core" | "peers" | "clock" | "fail"
   readonly watermarks: Watermarks;
   readonly identity: Pick<
     ClusterIdentity,
-    "origin" | "list" | "isTwin" | "describe" | "readOwnUrl" | "readRemoval" | "stopAsRolledBack"
+    "origin" | "list" | "unlisted" | "isTwin" | "describe" | "readOwnUrl" | "readRemoval" | "stopAsRolledBack"
   >;
   readonly selfManaged?: Pick<SelfManagedPort, "initialMembers"> | undefined;
 }
@@ -33,23 +35,24 @@ interface Survey {
 interface Answers {
   readonly member: MemberRecord;
   readonly directory: ClusterDirectory | undefined;
+  /** In place of `directory`, if the process has another cluster's data, or a log that has diverged. */
+  readonly foreign?: ClusterDirectory;
   readonly vitals: Vitals | undefined;
 }
 
 export class RolledBackMember {
   private task: RepeatedTask | undefined;
-  private readonly electionMs: number;
-  /** How many looks in a row have found a leader. */
+  /** How many looks have found a leader since one found that there is none. */
   private ledLooks = 0;
 
   constructor(
     private readonly options: Settings<"memberId" | "name" | "requestTimeoutMs"> & Timers,
     private readonly deps: RolledBackDeps,
   ) {
-    this.electionMs = options.heartbeatMs * options.electionTicks;
+    const electionMs = options.heartbeatMs * options.electionTicks;
     deps.watermarks.onRollback(() => {
       this.report(deps.identity.list, undefined);
-      this.task = repeat(this.electionMs, (isStopped) => this.look(isStopped), deps);
+      this.task = repeat(electionMs, (isStopped) => this.look(isStopped), deps);
       void this.task.now();
     });
   }
@@ -67,11 +70,22 @@ export class RolledBackMember {
   }
 
   private report({ members }: OwnList, others: RollbackFindings["others"]): void {
-    const { core, identity, watermarks, selfManaged } = this.deps;
+    const { identity, watermarks, selfManaged } = this.deps;
     const { memberId: id, name } = this.options;
-    const own = { id, name, applied: core.applied, members, origin: identity.origin };
+    const own = { id, name, members, origin: identity.origin };
     const findings = { own, lacked: watermarks.lacked!, others };
     identity.stopAsRolledBack(rollbackConflict(findings, selfManaged?.initialMembers));
+  }
+
+  /** False unless a member with a diverged log has seen this one further. */
+  private reportDiverged(others: readonly Answers[]): boolean {
+    const { identity, watermarks, selfManaged } = this.deps;
+    const peers = others.find(({ foreign }) => foreign && watermarks.lackedAt(foreign))?.foreign;
+    if (peers === undefined || this.own === undefined) return false;
+    const single = { ...identity.list, isRolledBack: true };
+    const initialMembers = selfManaged?.initialMembers;
+    identity.stopAsRolledBack(foreignConflict(this.own, { single, peers, initialMembers }));
+    return true;
   }
 
   private async look(isStopped: () => boolean): Promise<void> {
@@ -82,17 +96,18 @@ export class RolledBackMember {
     ]);
     if (isStopped()) return;
     if (atOwnUrl !== undefined) identity.readOwnUrl(atOwnUrl);
-    if (identity.isTwin) return;
+    if (identity.isTwin || this.reportDiverged(others)) return;
     const removal = others.find(({ directory }) => directory?.removed?.includes(this.options.memberId));
     // The others refuse a removed member, so they would seem to be down.
     if (removal === undefined) this.report(list, others);
     else identity.readRemoval(removal.directory!);
     const led = others.find(({ vitals }) => vitals?.hasLeader)?.directory;
     // A follower still counts on a leader that has only just failed.
-    this.ledLooks = led === undefined ? 0 : this.ledLooks + 1;
+    if (led !== undefined) this.ledLooks++;
+    else if (others.some(({ vitals }) => vitals)) this.ledLooks = 0;
     if (led === undefined || this.ledLooks < 2) return;
     // The next start of a self-managed member joins again.
-    if (selfManaged !== undefined) throw new RolledBackError(rollbackEvidence(watermarks.lacked!));
+    if (selfManaged !== undefined) throw new RolledBackError(watermarks.lacked!);
     // No repair works beside etcd: this member would be removed, and exit.
     if (core.state.membership.hasEtcd) return;
     // A copy at another address must not have its original removed.
@@ -102,8 +117,9 @@ export class RolledBackMember {
 
   /** Asks the members of the latest list that it finds: one that was added after the copy may have the newest data. */
   private async survey(list: OwnList): Promise<Survey> {
-    const others = await Promise.all(this.othersIn(list.members).map((member) => this.ask(member)));
-    const later = others.find(({ directory, vitals }) => vitals && directory && isLater(directory, list));
+    const known = new Map([...this.deps.identity.unlisted, ...list.members].map((one) => [one.id, one]));
+    const others = await Promise.all(this.othersIn([...known.values()]).map((member) => this.ask(member)));
+    const later = others.find(({ directory }) => directory && isLater(directory, list));
     if (later === undefined) return { list, others };
     const { members, removed = [] } = later.directory!;
     return this.survey({ ...list, members, removed });
@@ -112,11 +128,14 @@ export class RolledBackMember {
   private async ask(member: MemberRecord): Promise<Answers> {
     const { peers, identity } = this.deps;
     const { id, peerUrls: urls } = member;
-    const [directory, vitals] = await Promise.all([
-      identity.describe(urls),
-      peers.askUnlinked({ id, urls }, "vitals", undefined, this.electionMs).catch(() => undefined),
-    ]);
-    return { member, directory, vitals };
+    const directory = await identity.describe(urls);
+    if (directory === undefined) return { member, directory, vitals: undefined };
+    const { clusterId, origin } = identity.list;
+    if (directory.clusterId !== clusterId || kinshipOf(directory.origin, origin) === "foreign")
+      return { member, directory: undefined, foreign: directory, vitals: undefined };
+    // It runs, so its answer is worth any wait.
+    const asking = peers.askUnlinked({ id, urls }, "vitals", undefined, limits.peerAnswerMsMax);
+    return { member, directory, vitals: await asking.catch(() => undefined) };
   }
 
   /** Only the leader carries it out, with the checks of `member repair`. The next look then finds the removal. */

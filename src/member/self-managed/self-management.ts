@@ -125,7 +125,8 @@ export class SelfManagement implements SelfManagedPart {
       askOthers("vitals", undefined, heartbeatMs * electionTicks, others),
       urlsAfterMove(stored, identity.origin, port),
     ]);
-    if (!this.lacksQuorum) throw refusal(`${name} has a leader or reaches a quorum, so nothing needs force`);
+    if (!this.lacksQuorum && !identity.isExcluded)
+      throw refusal(`${name} has a leader or reaches a quorum, so nothing needs force`);
     if (this.isRemovedInLog)
       throw refusal(`${name} was removed, or has not joined yet; force another member`);
     for (const { id, answer } of answers) {

@@ -32,10 +32,10 @@ export function fromWireOrigin({ dataIds, sinceMs, terms, ...same }: Origin): Me
   };
 }
 
-export function toWireWatermark(watermark: Watermark | undefined): WireWatermark | undefined {
-  return watermark && { ...watermark, term: BigInt(watermark.term), index: BigInt(watermark.index) };
+export function toWireWatermark({ dataId, term, index }: Watermark): WireWatermark {
+  return { dataId, term: BigInt(term), index: BigInt(index) };
 }
 
-export function fromWireWatermark(wire: WireWatermark | undefined): Watermark | undefined {
-  return wire && { ...wire, term: Number(wire.term), index: Number(wire.index) };
+export function fromWireWatermark({ dataId, term, index }: WireWatermark): Watermark {
+  return { dataId, term: Number(term), index: Number(index) };
 }

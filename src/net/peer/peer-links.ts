@@ -365,10 +365,12 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
       introduction: this.introductionTo(peer.id),
       relaying: this,
       meet: (lineage, featureVersion, origin, watermark) => {
+        // A force drops the entries after the stored commit index, and a former peer may have one as its watermark.
+        const isFormer = origin?.forcedId !== this.deps.knownPeers.forcedId;
         const objection =
           this.meet(peer.id, lineage, featureVersion) ??
           (origin && this.deps.knownPeers.compare(peer.id, origin, this.origin)) ??
-          this.deps.watermarks.check(watermark, "answer");
+          this.deps.watermarks.check(isFormer ? undefined : watermark, "answer");
         if (origin && objection === undefined) link.process.noteCalled(origin);
         return objection;
       },

@@ -161,8 +161,17 @@ const forms: {
     // A new member knows neither the id of the cluster nor its own.
     asker: "anyone",
     ...emptyRequest,
-    toAnswer: ({ clusterVersion = "", members, removed = [], backups, origin, ...same }) => ({
+    toAnswer: ({
+      clusterVersion = "",
+      members,
+      removed = [],
+      watermarks = [],
+      backups,
+      origin,
+      ...same
+    }) => ({
       ...same,
+      watermarks: watermarks.map(toWireWatermark),
       removed: [...removed],
       origin: origin && toWireOrigin(origin),
       clusterVersion,
@@ -176,8 +185,9 @@ const forms: {
         restoredMs: backups.restoredMs === undefined ? undefined : BigInt(backups.restoredMs),
       },
     }),
-    fromAnswer: ({ clusterVersion, members, removed, backups, origin, ...same }) => ({
+    fromAnswer: ({ clusterVersion, members, removed, watermarks, backups, origin, ...same }) => ({
       ...same,
+      watermarks: watermarks.length > 0 ? watermarks.map(fromWireWatermark) : undefined,
       removed: removed.length > 0 ? removed : undefined,
       origin: origin && fromWireOrigin(origin),
       clusterVersion: clusterVersion === "" ? undefined : clusterVersion,
@@ -240,13 +250,16 @@ const forms: {
   },
   clock: {
     asker: "member",
-    toRequest: (watermark) => ({ watermark: toWireWatermark(watermark) }),
-    fromRequest: ({ watermark }) => fromWireWatermark(watermark),
+    toRequest: (watermark) => ({ watermark: watermark && toWireWatermark(watermark) }),
+    fromRequest: ({ watermark }) => watermark && fromWireWatermark(watermark),
     toAnswer: ({ nowMs, watermark }) => ({
       nowMs: BigInt(Math.round(nowMs)),
-      watermark: toWireWatermark(watermark),
+      watermark: watermark && toWireWatermark(watermark),
     }),
-    fromAnswer: ({ nowMs, watermark }) => ({ nowMs: Number(nowMs), watermark: fromWireWatermark(watermark) }),
+    fromAnswer: ({ nowMs, watermark }) => ({
+      nowMs: Number(nowMs),
+      watermark: watermark && fromWireWatermark(watermark),
+    }),
   },
   join: joinForm,
   confirmJoin: {

@@ -8,7 +8,6 @@ import type { RecoveredLog } from "../../core/ports/durable-log.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
 import { ConfChangeType, toConfChangeV2 } from "../../core/raft/changes/conf-change.js";
 import { entryConfChange } from "../../core/raft/codec.js";
-import { RolledBackError } from "../../core/raft/follower-log.js";
 import { formatId } from "../../member/cluster/ids.js";
 import type { MemberIdentity } from "../../member/settings.js";
 import { decodeIdentity } from "../../member/start/log-identity.js";
@@ -25,9 +24,9 @@ export interface KnownCluster {
 /** Its `cause` is the error without the advice. */
 class AdvisedDamage extends DamageError {}
 
-/** Adds the advice to a DamageError or a RolledBackError, and returns other errors unchanged. */
+/** Adds the advice to a DamageError, and returns other errors unchanged. */
 export function withAdvice(error: unknown, known: KnownCluster): unknown {
-  if (!(error instanceof DamageError || error instanceof RolledBackError)) return error;
+  if (!(error instanceof DamageError)) return error;
   return new AdvisedDamage(`${error.message}. ${adviceFor(known)}`, { cause: error });
 }
 

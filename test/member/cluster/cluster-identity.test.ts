@@ -61,6 +61,7 @@ async function firstMember({ later = [], about = () => withoutLink, ...scenario 
     core: { state: { membership }, raft: { state: { log: { lastIndex: () => lastIndex } } } },
     driver: { onTick: queueMicrotask.bind(globalThis) },
     peers: { about },
+    watermarks: { read: () => {} },
     requests: { linearize: async () => members.length > 2 && members.splice(2, 1, caughtUp), withdraw },
     describeAt: async (url: string) => {
       if (!(url in answers)) throw new Error("no answer");

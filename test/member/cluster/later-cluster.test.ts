@@ -1,5 +1,5 @@
 /** If these fail, old volumes serve beside their own cluster, or a healthy, restored or forced member stops. */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import type { ClusterDirectory } from "../../../src/core/ports/peer-rpcs.js";
 import { findLaterCluster } from "../../../src/member/cluster/later-cluster.js";
 
@@ -14,7 +14,6 @@ interface Listed {
 interface Scenario {
   readonly own?: Listed;
   readonly other?: Listed;
-  readonly answering?: string;
   readonly caughtUp?: Listed | "no quorum";
 }
 
@@ -31,11 +30,11 @@ const five = { voters: "12345" };
 const forced = { voters: "1", removed: "23", forcedId: "own" };
 const grown = (forcedId: string, removed = "23") => ({ voters: "145", removed, forcedId });
 
-async function stops({ own = { voters: "123" }, other = five, answering = "345", caughtUp = own }: Scenario) {
+async function stops({ own = { voters: "123" }, other = five, caughtUp = own }: Scenario) {
   let list = own;
-  const later = await findLaterCluster([answerOf(answering[0]!, other)], {
+  const later = await findLaterCluster([answerOf(other.voters.at(-1)!, other)], {
     own: () => ({ ...answerOf("1", list), formerForcedIds: ["former"] }),
-    describe: async ([url]) => (answering.includes(url!) ? answerOf(url!, other) : undefined),
+    watermarks: { lacked: undefined, read: () => {} },
     catchUp: async () => {
       if (caughtUp !== "no quorum") list = caughtUp;
       return caughtUp !== "no quorum";
@@ -45,9 +44,9 @@ async function stops({ own = { voters: "123" }, other = five, answering = "345",
 }
 
 test.each<[string, Scenario]>([
-  ["a quorum of a longer list", {}],
-  ["a quorum of a shorter list", { own: five, other: { voters: "345", removed: "12" }, answering: "34" }],
-  ["one later voter, if it was the only one", { own: { voters: "1" }, answering: "4" }],
+  ["a member with a longer list", {}],
+  ["a member with a shorter list", { own: five, other: { voters: "345", removed: "12" } }],
+  ["a later voter, if it was the only one", { own: { voters: "1" } }],
   ["the cluster that has grown from its force", { own: forced, other: grown("own") }],
   ["that cluster, forced again", { own: forced, other: grown("next") }],
 ])("a member on an old volume stops for %s", async (_what, scenario) => {
@@ -57,8 +56,7 @@ test.each<[string, Scenario]>([
 test.each<[string, Scenario]>([
   ["it only lags", { caughtUp: five }],
   ["it has no quorum, and may have the newer writes", { caughtUp: "no quorum" }],
-  ["a minority is left over from a rollback", { answering: "45" }],
-  ["it has the later list", { own: five, other: { voters: "123" }, answering: "23" }],
+  ["it has the later list", { own: five, other: { voters: "123" } }],
   ["both lists have changed", { own: { voters: "1236" } }],
   ["it was restored", { own: { voters: "123", data: "restored" } }],
   ["it has left that cluster by force", { own: forced, other: grown("") }],
@@ -66,4 +64,15 @@ test.each<[string, Scenario]>([
   ["another member was forced too", { own: forced, other: grown("other", "2") }],
 ])("a member keeps serving if %s", async (_what, scenario) => {
   expect(await stops(scenario)).toBe(false);
+});
+
+test("the watermarks of a member count, unless it was removed", async () => {
+  const read = vi.fn();
+  const heard = ["2", "3"].map((member) => answerOf(member, { voters: "123" }));
+  await findLaterCluster(heard, {
+    own: () => ({ ...answerOf("1", { voters: "12", removed: "3" }), formerForcedIds: [] }),
+    watermarks: { lacked: undefined, read },
+    catchUp: async () => true,
+  });
+  expect(read.mock.calls).toEqual([[heard[0]]]);
 });

@@ -2,7 +2,11 @@
 import { beginning, type Edit, withoutWatermarks } from "./system/product.js";
 
 const ignoredSurvivor = beginning("member/cluster/cluster-identity.ts", "stopFor", "return");
-const ignoredLaterList = beginning("core/identity/later-list.ts", "isLater", "return false");
+const ignoredLaterCluster = beginning(
+  "member/cluster/later-cluster.ts",
+  "findLaterCluster",
+  "return undefined",
+);
 
 export const plantedLifecycleBugs = {
   /** Two empty members keep serving beside the one that has the data. */
@@ -59,9 +63,9 @@ export const plantedLifecycleBugs = {
     ),
   ],
   /** The old volume of a sole voter serves beside the cluster that has grown from it. */
-  "trusted-sole-voter": [ignoredLaterList],
+  "trusted-sole-voter": [ignoredLaterCluster],
   /** So do two old volumes of five. */
-  "trusted-old-minority": [ignoredLaterList],
+  "trusted-old-minority": [ignoredLaterCluster],
   /** --force-new-cluster in the shared flags forces every member. */
   "forces-all": [beginning("core/start/force.ts", "forceStep", 'return { kind: "start", isForced: true }')],
   /** A copy ignores --force-new-cluster, because the old members answer. */

@@ -28,6 +28,7 @@ export const withoutWatermarks = [
   beginning("core/identity/lineage.ts", "noteWatermark", "return"),
   beginning("core/identity/lineage.ts", "watermarkOf", "return undefined"),
   beginning("core/identity/watermarks.ts", "check", "return undefined"),
+  beginning("core/identity/watermarks.ts", "read", "return"),
   beginning("member/cluster/watermark-reports.ts", "keepsItsEntries", "return false"),
 ];
 
