@@ -6,6 +6,7 @@ export type Severity = "critical" | "warning" | "info";
 export const problemCodes = {
   no_leader: ["critical", "No leader answers, so writes wait."],
   quorum_lost: ["critical", "A self-managed member has data, but reaches no quorum."],
+  force_ignored: ["warning", "A member has ignored the flag that forces a new cluster."],
   member_down: [
     "warning",
     "A member answers neither this command nor, as far as is known, the other members.",

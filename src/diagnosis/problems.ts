@@ -71,7 +71,7 @@ export function problemsOf(view: ClusterView, waiting: readonly Problem[] = []):
   const causes = [
     ...apart,
     ...rolledBack,
-    ...saidOf("member_copied", "disk_full", "peer_url_unreachable", "member_overloaded"),
+    ...saidOf("member_copied", "force_ignored", "disk_full", "peer_url_unreachable", "member_overloaded"),
   ];
   problems.push(...expiredProblems(withRightClocks(members)), ...causes);
   for (const { alarm, memberID } of alarms) {

@@ -11,7 +11,7 @@ interface ReportedTrouble {
   readonly kind: TroubleKind;
   /** Its text among the errors of the status. */
   readonly words: string | undefined;
-  /** The member's own advice about its backups, which replaces the usual one. */
+  /** The member's own advice, which replaces the usual one. */
   readonly advice: string | undefined;
 }
 
@@ -26,6 +26,7 @@ const kinds: Record<TroubleKind["$case"], readonly [ProblemCode, "reporter" | "n
   foreign: ["data_foreign", "named"],
   replaced: ["cluster_replaced", "cluster"],
   rolledBack: ["member_rolled_back", "named"],
+  ignoredForce: ["force_ignored", "reporter"],
   degraded: ["member_degraded", "reporter"],
   overload: ["member_overloaded", "reporter"],
   peerUrl: ["peer_url_unreachable", "reporter"],
@@ -144,6 +145,12 @@ function problemOf(
       return { about: name, ...overloadProblem(kind.value, name) };
     case "peerUrl":
       return { about: name, text: `${name} ${kind.value}`, advice: peerUrlAdvice, page: "members" };
+    case "ignoredForce":
+      return {
+        about: name,
+        text: `${name} is ${kind.value}`,
+        advice: (ownAdvice ?? "").replaceAll('"', "'"),
+      };
     case "disk": {
       const [reason, advice = fullDiskAdvice] = splitAdvice(kind.value);
       return { about: name, text: `${name} lacks disk space: ${reason}`, advice, page: "space" };

@@ -81,8 +81,11 @@ export interface Trouble {
     | //
     /** The cluster has stopped serving, because its backups show that a restored one has replaced it. */
     { $case: "replaced"; value: DataConflict }
+    | //
+    /** The member has started as if it had no force flag: "ignoring …, because …". */
+    { $case: "ignoredForce"; value: string }
     | undefined;
-  /** What to do, if the member knows better than the usual advice for a trouble of its backups. */
+  /** What to do, for an ignored flag, or if the member knows better than the usual advice for a trouble of its backups. */
   advice?: string | undefined;
 }
 
@@ -224,6 +227,9 @@ export const Trouble: MessageFns<Trouble> = {
         break;
       case "replaced":
         DataConflict.encode(message.kind.value, writer.uint32(130).fork()).join();
+        break;
+      case "ignoredForce":
+        writer.uint32(138).string(message.kind.value);
         break;
     }
     if (message.advice !== undefined) {
@@ -427,6 +433,14 @@ export const Trouble: MessageFns<Trouble> = {
             }
 
             message.kind = { $case: "replaced", value: DataConflict.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 17: {
+            if (tag !== 138) {
+              break;
+            }
+
+            message.kind = { $case: "ignoredForce", value: reader.string() };
             continue;
           }
           case 40: {

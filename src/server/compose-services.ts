@@ -8,6 +8,7 @@ import { checkAdmin } from "../core/auth/access.js";
 import { anonymous, otherMember } from "../core/auth/caller.js";
 import { leaseTtlSecondsMin } from "../core/lease/lease.js";
 import { isVersionAbove, readClusterVersion, shortVersion } from "../core/membership/cluster-version.js";
+import type { Start } from "../core/start/next-step.js";
 import type { CallRegistry } from "../http2/grpc/call-meter.js";
 import { GrpcService, noCalls } from "../http2/grpc/grpc-service.js";
 import { respondNotFound } from "../http2/http/respond.js";
@@ -64,6 +65,7 @@ interface ClientDeps
   readonly allHooks: readonly ExtensionHooks[];
   /** The methods of the extensions. */
   readonly methods: readonly ServiceMethod[];
+  readonly ignoredForce: Start["warning"];
 }
 
 /** What a member serves to clients. The first port is that of --listen-client-urls. `member`: as the extensions have wrapped it. */
@@ -158,6 +160,7 @@ function clientMethods(
     fragmentBytes: deps.receiveBytesMax,
     ttlSecondsMin: leaseTtlSecondsMin(config.member),
     stopsOnDefrag: config.features.StopGRPCServiceOnDefrag,
+    ignoredForce: deps.ignoredForce,
   };
   const passwords = new Passwords({ cost: config.auth.bcryptCost }, { hasher: passwordHasher, clock });
   const times = { times: requestTimes, rangeTimes: rangeDurations(registry) };

@@ -10,6 +10,7 @@ import { limits } from "../base/limits.js";
 import type { Logger } from "../base/logger.js";
 import { seededRandom } from "../base/prng.js";
 import type { Clock } from "../core/ports/clock.js";
+import type { Start } from "../core/start/next-step.js";
 import { ClientConnections } from "../http2/server/client-connections.js";
 import { SharedSessions } from "../member/access/shared-sessions.js";
 import { formatId } from "../member/cluster/ids.js";
@@ -208,6 +209,7 @@ async function openAll(
     router,
     allHooks,
     methods,
+    ignoredForce: start.warning,
   }))
     opening.push(await listeners.open(urls, config.clientTls, options));
   const clientUrls = opening[0]!;
@@ -221,7 +223,7 @@ async function openAll(
   });
   defragAtStart(config.startDefragBytes, { upkeep: member.upkeep, logger }).catch(fail);
   // A client that asks for the members at once finds the URLs of this one.
-  const ready = published.then(() => becomeReady(config, member, allHooks));
+  const ready = published.then(() => becomeReady(config, start, member, allHooks));
   ready.catch(() => {}); // The caller handles it.
   return {
     ready,
@@ -254,11 +256,12 @@ async function openAll(
 
 async function becomeReady(
   config: ServerConfig,
+  { isForced = false }: Start,
   member: RunningMember,
   allHooks: readonly ExtensionHooks[],
 ): Promise<void> {
   await member.ready();
-  if (config.member.forceNewCluster) await noteServedWithForce(config);
+  if (config.member.forceNewCluster) await noteServedWithForce(config, isForced);
   void member.parts.backups.look();
   for (const hooks of allHooks) await hooks.ready?.();
 }

@@ -204,35 +204,63 @@ test("a forgotten --force-new-cluster loses no write beside a quorum, and forces
   await m0.serves("acknowledged");
 });
 
-test("a --force-new-cluster that has stayed removes no new member after a power failure, and can be given again", async () => {
-  const { all } = await planMembers("new");
-  const [m0, m1] = all;
-  const flags = ["--force-new-cluster", `--initial-cluster=m0=${m0.peerUrl}`];
-  const add = () => m0.type(`member add m1 --peer-urls=${m1.peerUrl}`);
-  await m0.start(...flags);
+/** Adds the last of these members to the cluster of the first, and starts it empty. */
+async function grow(members: readonly Member[], ...flags: readonly string[]): Promise<void> {
+  const added = members.at(-1)!;
+  await members[0]!.type(`member add ${added.name} --peer-urls=${added.peerUrl}`);
+  await added.wipe();
+  await added.start("--initial-cluster-state=existing", `--initial-cluster=${listOf(...members)}`, ...flags);
+  await added.put(`with ${added.name}`);
+}
+
+/** A round that times out on an overloaded host would count as silence. */
+const patientForce = ["--force-new-cluster", "--election-timeout=5000", "--heartbeat-interval=500"];
+
+test("a --force-new-cluster that has stayed removes none of three after a power failure, and can be given again", async () => {
+  const { all } = await planMembers("new", 1);
+  const [m0, m1, m2] = all;
+  await m0.start("--force-new-cluster");
   await m0.put("before");
   // A member that never starts has no writes, and the flag is the way out.
-  await add();
-  await m0.stop();
-  await m0.start(...flags);
+  await m0.type(`member add m1 --peer-urls=${m1.peerUrl}`);
+  await m0.start("--force-new-cluster");
   await m0.serves("before");
 
-  await add();
-  await m1.start("--initial-cluster-state=existing", `--initial-cluster=m0=${m0.peerUrl},m1=${m1.peerUrl}`);
-  await m1.put("grown");
-  await stop(m0, m1);
-  await m0.start(...flags);
-  await expect.poll(m0.logged).toContain("start the member once without it, and then with it");
+  await grow([m0, m1]);
+  await grow([m0, m1, m2]);
+  await m0.stop();
+  await m1.put("only at the others");
+  await stop(m1, m2);
+  await m0.start("--force-new-cluster");
+  const { text } = await advised(m0.why, "start the member once without it, and then with it");
+  expect(text).toContain("m0 is ignoring --force-new-cluster");
   await m1.start();
-  await m1.put("after");
-  await m0.serves("after");
+  await m0.serves("only at the others");
 
   await stop(m0, m1);
   await m0.start();
   await expect.poll(() => m0.type("member list --consistency=s").catch(String)).toContain("m1");
-  await m0.stop();
-  await m0.start(...flags);
+  expect(await m0.why()).not.toContain("ignoring");
+  await m0.start("--force-new-cluster");
   await m0.put("alone");
+});
+
+test("a flag that stays at both of two members forces only the one that has forced before, and only in silence", async () => {
+  const { all } = await planMembers("new", 1);
+  const [m0, m1] = all;
+  await m0.start("--force-new-cluster");
+  await m0.put("before");
+  await grow([m0, m1], "--force-new-cluster");
+  await m0.start(...patientForce);
+  await expect.poll(m0.why).toContain("m0 is ignoring --force-new-cluster");
+  await m1.put("acknowledged");
+
+  await stop(m0, m1);
+  await m1.start("--force-new-cluster");
+  await expect.poll(m1.why).toContain("m1 is ignoring --force-new-cluster");
+  await m1.stop();
+  await m0.start("--force-new-cluster");
+  await m0.serves("acknowledged");
 });
 
 test("--force-new-cluster works beside a quorum on old volumes, whose log has diverged", async () => {

@@ -9,7 +9,7 @@
  * | is at its stored URL, with a shared list  | it forces                       | it ignores the flag |
  * | is not found there, or has its own list   | it forces                       | it waits            |
  *
- * A flag that was forgotten forces nothing, in any state (`isSpent`): after a power failure, the silent members may have newer writes.
+ * A flag that was forgotten forces nothing, in any state (`flagUseOf`): after a power failure, the silent members may have newer writes.
  *
  * A copy may share all flags of its member, and a cloned host resolves its name to itself. So only a peer's call shows that a process is at
  * that URL. A cluster that has removed the member calls no more. There the process can only join again, which takes the leader's callback.
@@ -19,7 +19,7 @@
  */
 import type { MemberId } from "../../base/brand.js";
 import { quorumOf } from "../../base/quorum.js";
-import { answeringMember, kinshipOf } from "../identity/origin.js";
+import { answeringMember, hasCluster, kinshipOf } from "../identity/origin.js";
 import { votersOf } from "../membership/member-record.js";
 import type { ClusterDirectory } from "../ports/peer-rpcs.js";
 import type { Origin } from "../timelines/identity.js";
@@ -45,8 +45,31 @@ export interface StoredPlace {
   readonly hasOwnList: boolean;
   /** The URLs in the data that the flags do not name. */
   readonly unlistedUrls: readonly string[];
-  /** True if the flag has stayed since this member served with it, and the data name another member that it has met. */
-  readonly isSpent: boolean;
+  readonly flagUse: FlagUse;
+}
+
+/** "repeated": the member has served with the flag, which forces again only while no other member answers. */
+export type FlagUse = "fresh" | "repeated" | "forgotten";
+
+/** What the files of a member say about its --force-new-cluster. */
+export interface ForceHistory {
+  /** What the flag has done since the last start without it. "unused": the member has served with it, as after a join. */
+  readonly earlierUse: "none" | "unused" | "forced";
+  /** True if the data name another member that this one has met. One that was added, but has never started, has no writes. */
+  readonly hasMetOther: boolean;
+  /** True for one of at most two voters, whose log has every acknowledged write. */
+  readonly isInEveryQuorum: boolean;
+  /** True if the configuration file was written after the last write to the Raft log. */
+  readonly isRewritten: boolean;
+}
+
+/**
+ * A cluster manager forces the survivor at each failure, without a start in between that lacks the flag. Only the member that has forced
+ * the cluster may repeat that, so a flag that stays at all members splits nothing.
+ */
+export function flagUseOf({ earlierUse, hasMetOther, isInEveryQuorum, isRewritten }: ForceHistory): FlagUse {
+  if (earlierUse === "none" || !hasMetOther) return "fresh";
+  return earlierUse === "forced" && (isInEveryQuorum || isRewritten) ? "repeated" : "forgotten";
 }
 
 export interface ForceRound extends SurveyResult {
@@ -74,7 +97,7 @@ export function forceStep(place: StoredPlace | undefined, round: ForceRound): Fo
   // The old members do not call a copy at another URL. Unless its flags name them, they are none of its business.
   const concerned = isAway ? answers.filter(({ at }) => !place.unlistedUrls.includes(at.url)) : answers;
   const holders = concerned.filter((heard) => hasIntactData(heard) && !isSelf(heard, self));
-  if (holders.length === 0 && place?.isSpent && !isAway) return spentStep;
+  if (holders.length === 0 && place?.flagUse === "forgotten" && !isAway) return spentStep;
   if (holders.length === 0)
     return announcements < announcementsMin ? { kind: "announceForce" } : { kind: "start", isForced: true };
   const forcing = holders.filter((heard) => waitingProcessOf(heard)?.isForcing);
@@ -85,6 +108,14 @@ export function forceStep(place: StoredPlace | undefined, round: ForceRound): Fo
   if (isAway || place?.hasOwnList || (where === "unknown" && holders.some(wouldCall)))
     return { kind: "wait", reason: reason("force_copy", { members }) };
   return { kind: "start", warning: reason("force_ambiguous", { members }), clusters: clustersIn(answers) };
+}
+
+/** True if a process with the state new or existing starts as if it had no flag. */
+export function isSpent(place: StoredPlace, origin: Origin | undefined, round: ForceRound): boolean {
+  if (place.flagUse === "fresh" || whereabouts(place, round) === "away") return false;
+  const hasUsableData = (one: ClusterDirectory): boolean =>
+    hasCluster(one) && kinshipOf(one.origin, origin) !== "foreign" && !one.isRolledBack && !one.isOutdated;
+  return place.flagUse === "forgotten" || clustersIn(round.answers).some(hasUsableData);
 }
 
 /**
@@ -128,7 +159,7 @@ function hasIntactData(heard: PeerReport): boolean {
 }
 
 /** Tells whether this process is at the peer URL in its data. */
-export function whereabouts(
+function whereabouts(
   { peerUrls, isAdvertised }: StoredPlace,
   { answers, self, isDialled }: ForceRound,
 ): "there" | "away" | "unknown" {

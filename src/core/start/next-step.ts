@@ -19,7 +19,7 @@ import { addWords } from "../membership/change.js";
 import { isVersionAbove } from "../membership/cluster-version.js";
 import type { ClusterDirectory } from "../ports/peer-rpcs.js";
 import { addedLearner, type Disk, type Disposal, disposalOf, emptyDisk, mayDisplace } from "./disk.js";
-import { type ForceRound, forceStep, rivalsOf, type StoredPlace, spentStep, whereabouts } from "./force.js";
+import { type ForceRound, forceStep, isSpent, rivalsOf, type StoredPlace, spentStep } from "./force.js";
 import { claimedUrls } from "./own-urls.js";
 import { type Reason, reason, type reasons } from "./reasons.js";
 import {
@@ -137,7 +137,7 @@ function decide(policy: Policy, disk: Disk, heard: Round | undefined): Step {
 function forceOrExit({ place }: Policy, { origin }: Disk, heard: Round | undefined): Step {
   if (!place?.isAdvertised) return { kind: "start", isForced: true };
   if (heard === undefined) return { kind: "ask" };
-  if (place.isSpent && whereabouts(place, heard) !== "away") return spentStep;
+  if (isSpent(place, origin, heard)) return spentStep;
   const rivals = rivalsOf(place, origin, heard);
   return rivals ? exit("force_quorum", { members: namesOf(rivals) }) : { kind: "start", isForced: true };
 }

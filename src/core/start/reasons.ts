@@ -73,7 +73,7 @@ export const reasons = {
       'Remove the flag. If the quorum is lost, "quorate why" prints the command that forces one member',
     ],
     force_spent: [
-      "ignoring --force-new-cluster, because this member has served with that flag before, and other members may have newer writes",
+      "ignoring --force-new-cluster, because this member has served with that flag before, and other members answer or may have newer writes",
       "Remove the flag. To force a new cluster again, start the member once without it, and then with it",
     ],
   },

@@ -1,6 +1,7 @@
 /** All calls of a member without extensions: those of etcd, and quorate's own for changes of members. */
 
 import { etcdVersion } from "../../base/etcd/version.js";
+import type { Reason } from "../../core/start/reasons.js";
 import type { Member } from "../../member/contract.js";
 import { type AuthDeps, authMethods } from "./auth/service.js";
 import { clusterMethods } from "./cluster.js";
@@ -19,6 +20,7 @@ import { type WatchDeps, type WatchOptions, watchMethods } from "./watch/watch.j
 interface ApiOptions extends KvOptions, WatchOptions, LeaseOptions {
   /** Clients that check the health use other members while this one defragments. */
   readonly stopsOnDefrag: boolean;
+  readonly ignoredForce?: Reason | undefined;
 }
 
 export function apiMethods(
@@ -41,6 +43,7 @@ export function apiMethods(
     ...timelineMethods(member),
     ...maintenanceMethods(member, {
       serverVersion: etcdVersion,
+      ignoredForce: options.ignoredForce,
       whileDefragmenting: (work) => (options.stopsOnDefrag ? serving.stopDuring(work) : work()),
     }),
     ...authMethods({ ...deps, member }),

@@ -50,14 +50,14 @@ async function findProblems(sources: LoadSources, problems: Set<string>): Promis
   const { environment } = sources;
   const given = new MemberSettings(new FlagTable(sources.extensions));
   readArguments(sources.args, given);
-  const fromFile = configFileOf(given, environment) !== "";
-  for (const variable of fromFile ? [] : shadowedVariables(environment, given))
+  const configFile = configFileOf(given, environment);
+  for (const variable of configFile ? [] : shadowedVariables(environment, given))
     problems.add(`both the variable ${variable} and its flag are set; remove one of them`);
   const notices: Notice[] = [];
   const values = await readSettings(given, environment, notices, ({ message }) => problems.add(message));
   for (const notice of notices) if ("config-file-key" in notice.fields) problems.add(unknownKeyText(notice));
   for (const problem of strayVariables(environment, values)) problems.add(problem);
-  for (const problem of await checkSettings(values, { ...sources, fromFile })) problems.add(problem);
+  for (const problem of await checkSettings(values, { ...sources, configFile })) problems.add(problem);
 }
 
 function unknownKeyText({ fields }: Notice): string {
@@ -67,7 +67,7 @@ function unknownKeyText({ fields }: Notice): string {
 
 async function checkSettings(
   values: MemberSettings,
-  context: LoadSources & { readonly fromFile: boolean },
+  context: LoadSources & { readonly configFile: string },
 ): Promise<ReadonlySet<string>> {
   const checker = new Checker(dataDirOf(values));
   const isNew = await checkDirectories(values, checker);
@@ -119,7 +119,7 @@ async function checkBootstrap(config: ServerConfig, isNew: boolean): Promise<voi
 /** First each file by itself, so that all are reported; then together, as the ports use them. Errors: ConfigError. */
 function checkTls(
   values: MemberSettings,
-  context: { readonly fromFile: boolean; readonly side: "client" | "peer" },
+  context: { readonly configFile: string; readonly side: "client" | "peer" },
   checker: Checker,
 ): void {
   const { side } = context;

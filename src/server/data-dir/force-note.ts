@@ -1,19 +1,35 @@
 /**
- * Tells a --force-new-cluster that was forgotten from one that an operator has just added. The empty file `<data-dir>/member/force-flag`
- * exists from when the member serves with the flag until it starts without it. A start that crashes before it serves leaves none.
+ * What a data directory shows about earlier starts with --force-new-cluster. The file `<data-dir>/member/force-flag` exists from when the
+ * member serves with the flag until it starts without it. It is empty if the flag has forced this cluster, and says "unused" otherwise.
+ * A start that crashes before it serves leaves none.
  */
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
+import type { ForceHistory } from "../../core/start/force.js";
 import { replaceFile } from "../../storage/replace-file.js";
+import { sortedSegments } from "../../storage/wal/segment-name.js";
 import type { ServerConfig } from "../flags/server-config.js";
 
 const pathOf = ({ dataDir }: ServerConfig): string => join(dataDir, "member", "force-flag");
 
-export const hasServedWithForce = (config: ServerConfig): boolean => existsSync(pathOf(config));
+export function earlierUseOfForce(config: ServerConfig): ForceHistory["earlierUse"] {
+  if (!existsSync(pathOf(config))) return "none";
+  return readFileSync(pathOf(config)).length === 0 ? "forced" : "unused";
+}
 
-export async function noteServedWithForce(config: ServerConfig): Promise<void> {
-  if (!hasServedWithForce(config)) await replaceFile(pathOf(config), "");
+export async function noteServedWithForce(config: ServerConfig, hasForced: boolean): Promise<void> {
+  if (hasForced || earlierUseOfForce(config) === "none")
+    await replaceFile(pathOf(config), hasForced ? "" : "unused\n");
 }
 
 export const forgetForce = (config: ServerConfig): Promise<void> => rm(pathOf(config), { force: true });
+
+/** Implements `ForceHistory.isRewritten`. A pipe is new at each start, and a time in the future would count at each. */
+export function isConfigRewritten({ configFile, walDir }: ServerConfig): boolean {
+  const file = configFile === "" ? undefined : statSync(configFile, { throwIfNoEntry: false });
+  if (!file?.isFile() || file.mtimeMs > Date.now()) return false;
+  return sortedSegments(readdirSync(walDir)).every(
+    ({ name }) => statSync(join(walDir, name)).mtimeMs < file.mtimeMs,
+  );
+}

@@ -4,18 +4,25 @@
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import type { MemberId } from "../../base/brand.js";
+import type { Index, MemberId } from "../../base/brand.js";
 import { DamageError, RefusalError } from "../../base/etcd/errors.js";
 import type { Logger } from "../../base/logger.js";
 import { storedOrigin } from "../../core/identity/lineage.js";
 import { TermSpans } from "../../core/identity/term-spans.js";
 import { RolledBackError } from "../../core/identity/watermarks.js";
-import { decodeChangeContext, decodeMember } from "../../core/membership/member-record.js";
+import {
+  decodeChangeContext,
+  decodeMember,
+  type MemberRecord,
+  votersOf,
+} from "../../core/membership/member-record.js";
 import { memberPrefix } from "../../core/membership/membership.js";
+import type { RecoveredLog } from "../../core/ports/durable-log.js";
 import type { InitialAddress } from "../../core/ports/self-managed.js";
-import { toConfChangeV2 } from "../../core/raft/changes/conf-change.js";
+import { ConfChangeType, toConfChangeV2 } from "../../core/raft/changes/conf-change.js";
 import { entryConfChange } from "../../core/raft/codec.js";
 import type { Disk } from "../../core/start/disk.js";
+import { type FlagUse, flagUseOf } from "../../core/start/force.js";
 import type { Origin } from "../../core/timelines/identity.js";
 import type { RunningMember } from "../../member/member.js";
 import { decodeIdentity } from "../../member/start/log-identity.js";
@@ -26,7 +33,7 @@ import { usualWalDir } from "../flags/data-dir-flag.js";
 import type { ServerConfig } from "../flags/server-config.js";
 import { withClosedStore } from "./closed-store.js";
 import { clusterInLog, withAdvice, withoutAdvice } from "./damage-advice.js";
-import { hasServedWithForce } from "./force-note.js";
+import { earlierUseOfForce, isConfigRewritten } from "./force-note.js";
 import { intactLineage } from "./lineage-file.js";
 import { asRefusal, storeDirectory, storeFailure } from "./open-storage.js";
 import { discardNamedData } from "./set-aside.js";
@@ -64,8 +71,7 @@ export interface LoggedMembers {
   readonly others: readonly InitialAddress[];
   /** The origin as the member would report it. Undefined without an intact lineage. */
   readonly origin?: Origin | undefined;
-  /** See `StoredPlace.isSpent`. */
-  readonly isForceSpent?: boolean;
+  readonly flagUse?: FlagUse;
 }
 
 /** The members in the store, and those that the log adds or moves after it, committed or not. Rejects as `openStorage` does. */
@@ -94,9 +100,32 @@ export async function loggedMembers(config: ServerConfig, logger: Logger): Promi
   terms.follow(committedLog(recovered, applied));
   const origin = lineage && storedOrigin({ ...lineage, terms: terms.all }, memberId);
   const others = all.filter(({ id }) => id !== memberId);
-  // A member that was added, but has never started, has no writes. Forcing again is the way out of that mistake.
-  const hasMetOther = others.some(({ id }) => id !== undefined && id.toString(16) in (lineage?.known ?? {}));
-  return { own, others, origin, isForceSpent: hasMetOther && hasServedWithForce(config) };
+  const voters = possibleVoters(members, recovered, applied.index);
+  const flagUse = flagUseOf({
+    earlierUse: earlierUseOfForce(config),
+    hasMetOther: others.some(({ id }) => id !== undefined && id.toString(16) in (lineage?.known ?? {})),
+    isInEveryQuorum: voters.has(memberId) && voters.size <= 2,
+    isRewritten: isConfigRewritten(config),
+  });
+  return { own, others, origin, flagUse };
+}
+
+/** Errs towards more: a vote counts from its entry on, and ends only with a single removal that is committed. */
+function possibleVoters(
+  stored: readonly MemberRecord[],
+  { entries, hardState }: RecoveredLog,
+  applied: Index,
+): ReadonlySet<MemberId> {
+  const voters = new Set(votersOf(stored).map(({ id }) => id));
+  for (const entry of entries) {
+    const change = entry.index > applied ? entryConfChange(entry) : undefined;
+    if (change === undefined) continue;
+    for (const { type, nodeId } of toConfChangeV2(change).changes)
+      if (type === ConfChangeType.AddNode) voters.add(nodeId);
+    if (change.version === 1 && change.type === ConfChangeType.RemoveNode && entry.index <= hardState.commit)
+      voters.delete(change.nodeId);
+  }
+  return voters;
 }
 
 export function diskOfRemoved({ clusterId, memberId, parts }: RunningMember): Disk {

@@ -23,8 +23,8 @@ const bcryptCosts = { min: 4, max: 31, default: 10 } as const;
 const pingIntervalMsMin = 1_000;
 
 interface BuildContext {
-  /** True if the settings come from a file. An unset advertise URL then keeps its default. */
-  readonly fromFile: boolean;
+  /** The file that the settings come from, or "". With one, an unset advertise URL keeps its default. */
+  readonly configFile: string;
   /** The address to advertise if the member listens on all interfaces. Undefined if it is unknown. */
   readonly defaultHost: string | undefined;
   readonly extensions: readonly Extension[];
@@ -44,7 +44,11 @@ export function buildServerConfig(values: MemberSettings, context: BuildContext)
   checkUrls(values, { advertisePeerUrls, advertiseClientUrls });
   checkDiscovery(values);
   const election = buildElection(values);
-  if (!context.fromFile && values.isGiven("listen-client-urls") && !values.isGiven("advertise-client-urls")) {
+  if (
+    context.configFile === "" &&
+    values.isGiven("listen-client-urls") &&
+    !values.isGiven("advertise-client-urls")
+  ) {
     throw new ConfigError("--advertise-client-urls is required when --listen-client-urls is set explicitly");
   }
   const autoCompaction = buildAutoCompaction(values);
@@ -66,6 +70,7 @@ export function buildServerConfig(values: MemberSettings, context: BuildContext)
   return {
     name,
     dataDir,
+    configFile: context.configFile,
     /** Directory of the Raft log. */
     walDir: separateWalDirOf(values) ?? usualWalDir(dataDir),
     /** Ids of the data whose loss the operator accepts. */

@@ -4,7 +4,7 @@ import type { TlsPolicy } from "./config-parts.js";
 import type { MemberSettings } from "./member-settings.js";
 import { isBroken, tlsPolicy } from "./tls-policy.js";
 
-export function buildTlsPolicy(values: MemberSettings, context: { readonly fromFile: boolean }): TlsPolicy {
+export function buildTlsPolicy(values: MemberSettings, context: { readonly configFile: string }): TlsPolicy {
   const validityYears = values.number("self-signed-cert-validity");
   const cipherSuites = values.list("cipher-suites");
   const broken = cipherSuites.filter(isBroken);
@@ -14,7 +14,7 @@ export function buildTlsPolicy(values: MemberSettings, context: { readonly fromF
     maxVersion: values.text("tls-max-version"),
     cipherSuites,
     // In a file, 0 means the default. As a flag, 0 is an error (auto-tls.ts).
-    selfSignedValidityYears: context.fromFile ? validityYears || 1 : validityYears,
+    selfSignedValidityYears: context.configFile ? validityYears || 1 : validityYears,
   });
 }
 

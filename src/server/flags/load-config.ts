@@ -43,8 +43,8 @@ export async function loadConfig(sources: LoadSources): Promise<LoadedConfig> {
     const request = readArguments(sources.args, given);
     if (request !== "run") return { kind: request };
     if (given.bool("check-config")) throw new ConfigError("a member cannot start with --check-config");
-    const fromFile = configFileOf(given, sources.environment) !== "";
-    const [shadowed] = fromFile ? [] : shadowedVariables(sources.environment, given);
+    const configFile = configFileOf(given, sources.environment);
+    const [shadowed] = configFile ? [] : shadowedVariables(sources.environment, given);
     if (shadowed !== undefined) return { kind: "shadowedVariable", variable: shadowed };
     const values = await readSettings(given, sources.environment, notices, (error) => {
       throw error;
@@ -52,7 +52,7 @@ export async function loadConfig(sources: LoadSources): Promise<LoadedConfig> {
     notices.push(...inertNotices(values));
     // They may explain why the settings are invalid.
     notices.push(...values.advice.splice(0));
-    const config = buildServerConfig(values, { ...sources, fromFile });
+    const config = buildServerConfig(values, { ...sources, configFile });
     notices.push(...values.advice);
     return { kind: "run", config, notices };
   } catch (error) {

@@ -13,7 +13,7 @@ function stepOf({ isDialled = false, ...facts }: Facts, answers: readonly PeerRe
     peerUrls: ["http://a"],
     isAdvertised: true,
     hasOwnList: false,
-    isSpent: false,
+    flagUse: "fresh" as const,
     unlistedUrls: [],
   };
   return forceStep({ ...place, ...facts }, { answers, self: processOf("a"), announcements: 2, isDialled });

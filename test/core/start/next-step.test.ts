@@ -158,12 +158,13 @@ const placed = (change: Partial<StoredPlace>): Own => ({
     peerUrls: ["http://a"],
     isAdvertised: true,
     hasOwnList: false,
-    isSpent: false,
+    flagUse: "fresh",
     unlistedUrls: [],
     ...change,
   },
 });
 const copy = placed({ isAdvertised: false, hasOwnList: true, unlistedUrls: ["http://a", "http://b"] });
+const repeated = placed({ flagUse: "repeated" });
 const guarded = on("removed", { hasAuth: true });
 const added: Own = { ...empty, state: "existing" };
 const other = { ...record, id: 2n, name: "b", peerUrls: ["http://b"], clientUrls: ["http://b:2379"] };
@@ -231,10 +232,10 @@ test.each<[string, Own, PeerReport[] | undefined, string]>([
     [silent("a"), member("b")],
     "(wait force_copy)",
   ],
-  ["auto: a flag that has stayed, in silence", placed({ isSpent: true }), [], "(start force_spent)"],
+  ["auto: a flag that has stayed, in silence", placed({ flagUse: "forgotten" }), [], "(start force_spent)"],
   [
     "auto: a copy with a flag that has stayed",
-    placed({ isSpent: true, isAdvertised: false }),
+    placed({ flagUse: "forgotten", isAdvertised: false }),
     [],
     "(start forced)",
   ],
@@ -268,6 +269,28 @@ test.each<[string, Own, PeerReport[] | undefined, string]>([
   ],
   ["new: the force flag", { ...manual(on("intact")), forceNewCluster: true }, undefined, "(start forced)"],
   ["new: the force flag at the stored URL", manual(placed({})), undefined, "(ask)"],
+  ["auto: a repeated flag, in silence", repeated, [silent("b")], "(start forced)"],
+  [
+    "auto: a repeated flag beside a member",
+    { ...repeated, isDialled: true },
+    [member("b")],
+    "(start force_ambiguous)",
+  ],
+  ["new: a repeated flag, in silence", manual(repeated), [], "(start forced)"],
+  ["new: a repeated flag beside a member", manual(repeated), [member("b")], "(start force_spent)"],
+  [
+    "new: a repeated flag beside a forced member",
+    manual(repeated),
+    [member("b", forced)],
+    "(start force_spent)",
+  ],
+  ["new: a repeated flag beside another cluster", manual(repeated), [member("b", foreign)], "(start forced)"],
+  [
+    "new: a repeated flag beside an old volume",
+    manual(repeated),
+    [member("b", { said: { isRolledBack: true } })],
+    "(start forced)",
+  ],
   ["new: the force flag at a copy", manual(copy), undefined, "(start forced)"],
   ["new: nobody was asked", first, undefined, "(ask)"],
   ["new: nobody answers", first, [], "(start as 1)"],

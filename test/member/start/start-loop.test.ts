@@ -13,7 +13,7 @@ function forcing(kind: Disk["kind"]): StartLoop {
     peerUrls: ["http://a:1"],
     isAdvertised: true,
     hasOwnList: false,
-    isSpent: false,
+    flagUse: "fresh" as const,
     unlistedUrls: [],
   };
   const options = { state: "auto", name: "a", initialMembers: [], forceNewCluster: true, place };

@@ -5,6 +5,7 @@ import { RequestField } from "../../../core/apply/raft-request.js";
 import { checkAdmin, checkIdentified } from "../../../core/auth/access.js";
 import type { Caller } from "../../../core/auth/caller.js";
 import { shortVersion } from "../../../core/membership/cluster-version.js";
+import type { Reason } from "../../../core/start/reasons.js";
 import {
   AlarmRequest,
   AlarmRequest_AlarmAction,
@@ -29,6 +30,8 @@ interface MaintenanceOptions {
   /** The version that clients see, "3.7.1". */
   readonly serverVersion: string;
   readonly whileDefragmenting: (work: () => Promise<void>) => Promise<void>;
+  /** Why this member has ignored --force-new-cluster at its start. */
+  readonly ignoredForce?: Reason | undefined;
 }
 
 export function maintenanceMethods(member: Member, options: MaintenanceOptions): readonly ServiceMethod[] {
@@ -80,7 +83,8 @@ export function maintenanceMethods(member: Member, options: MaintenanceOptions):
 const stallAdvice =
   "Look for a disk that hangs or is full (iostat -x 1, dmesg, df) at each member, and at the network between them. Writes resume by themselves";
 
-function statusOf(member: Member, caller: Caller, { serverVersion }: MaintenanceOptions): StatusResponse {
+function statusOf(member: Member, caller: Caller, options: MaintenanceOptions): StatusResponse {
+  const { serverVersion, ignoredForce } = options;
   const status = member.upkeep.status();
   const errors = status.leader === 0n ? [errorText("NoLeader")] : [];
   for (const alarm of member.upkeep.alarms()) errors.push(`memberID:${alarm.memberId} alarm:${alarm.alarm} `);
@@ -114,6 +118,8 @@ function statusOf(member: Member, caller: Caller, { serverVersion }: Maintenance
   }
   const { urlProblem } = member.reachability;
   if (urlProblem !== undefined) troubles.push({ kind: { $case: "peerUrl", value: urlProblem } });
+  if (ignoredForce !== undefined)
+    troubles.push({ kind: { $case: "ignoredForce", value: ignoredForce.text }, advice: ignoredForce.advice });
   const memory = member.upkeep.memoryShortage("keys");
   if (memory !== undefined && memory !== passingShortage)
     troubles.push({ kind: { $case: "memory", value: memory } });

@@ -49,6 +49,7 @@ function sentenceOf({ kind }: KnownTrouble): string {
     case "disk":
     case "memory":
     case "flag":
+    case "ignoredForce":
       return kind.value;
     case "fenced":
       return `fenced: ${kind.value}`;

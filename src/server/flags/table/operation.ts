@@ -112,7 +112,7 @@ export const unsafeFlags: FlagGroup = {
   flags: [
     switchFlag(
       "force-new-cluster",
-      "Start a new one-member cluster from this member's data, to recover from a lost quorum. It acts once: a flag that stays does not remove the members that have joined since. A member at its stored peer URL exits instead if the others answer as a quorum, or with newer data. With the state auto, it ignores the flag if another one answers with intact data.",
+      "Start a new one-member cluster from this member's data, to recover from a lost quorum. A flag that stays acts again only if no other member answers, and this is one of two voters or has a newly written --config-file. A member at its stored peer URL exits instead if the others answer as a quorum, or with newer data. With the state auto, it ignores the flag if another one answers with intact data.",
     ),
     listFlag(
       "discard-data",

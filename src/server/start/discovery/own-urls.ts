@@ -14,7 +14,7 @@ export function ownUrlTest({ name, advertisePeerUrls, bootstrap }: ServerConfig)
 /** Computes `Policy.place`. */
 export function storedPlace(
   config: ServerConfig,
-  { own, others, isForceSpent = false }: LoggedMembers,
+  { own, others, flagUse = "fresh" }: LoggedMembers,
 ): StoredPlace | undefined {
   const stored = own.at(-1);
   if (stored === undefined) return undefined;
@@ -24,7 +24,7 @@ export function storedPlace(
   return {
     memberId,
     peerUrls,
-    isSpent: isForceSpent,
+    flagUse,
     // A copy may have kept the name and the list, so a listed URL proves nothing here.
     isAdvertised: peerUrls.some(isLoggedOneOf(config.advertisePeerUrls)),
     hasOwnList: others.length > 0 && !others.some((other) => other.peerUrls.some(isListed)),
