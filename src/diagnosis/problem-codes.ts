@@ -13,7 +13,7 @@ export const problemCodes = {
   ],
   member_unreachable: ["warning", "A member answers the other members, but not this command."],
   member_unstarted: ["warning", "A member was added, and has not started."],
-  member_waiting: ["warning", "A self-managed process is no member yet, and says what it waits for."],
+  member_waiting: ["warning", "A process is no member yet, and says what it waits for."],
   member_joining: ["warning", "A new member runs, and has not caught up."],
   member_rebuilding: ["warning", "A member is being rebuilt, and has no vote."],
   member_apart: ["warning", "A member runs outside the cluster, and serves no data."],

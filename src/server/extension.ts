@@ -50,6 +50,8 @@ export interface Extension {
   readonly check?: (values: MemberSettings, checker: Checker) => unknown;
   /** Gives access to backups in a process that has no member yet. One extension at most has it. */
   readonly storedBackups?: (values: MemberSettings) => StoredBackups;
+  /** True if, with these flags, an empty cluster gets its store from another one, and serves no data until then. */
+  readonly copiesStore?: (values: MemberSettings) => boolean;
 }
 
 /** Errors: ConfigError, and those of the system. The member then does not start. */

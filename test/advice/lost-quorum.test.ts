@@ -210,7 +210,7 @@ async function grow(members: readonly Member[], ...flags: readonly string[]): Pr
   await members[0]!.type(`member add ${added.name} --peer-urls=${added.peerUrl}`);
   await added.wipe();
   await added.start("--initial-cluster-state=existing", `--initial-cluster=${listOf(...members)}`, ...flags);
-  await added.put(`with ${added.name}`);
+  await added.put(added.name);
 }
 
 /** A round that times out on an overloaded host would count as silence. */
@@ -229,13 +229,13 @@ test("a --force-new-cluster that has stayed removes none of three after a power 
   await grow([m0, m1]);
   await grow([m0, m1, m2]);
   await m0.stop();
-  await m1.put("only at the others");
+  await m1.put("missed");
   await stop(m1, m2);
   await m0.start("--force-new-cluster");
   const { text } = await advised(m0.why, "start the member once without it, and then with it");
   expect(text).toContain("m0 is ignoring --force-new-cluster");
   await m1.start();
-  await m0.serves("only at the others");
+  await m0.serves("missed");
 
   await stop(m0, m1);
   await m0.start();

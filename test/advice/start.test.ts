@@ -81,6 +81,53 @@ describe("with the state auto", () => {
 });
 
 describe("with the state new", () => {
+  test("a wiped member serves nobody beside its backups, until it is restored or told to begin empty", async () => {
+    const { all, path } = await planMembers("new", 1);
+    const [m0] = all;
+    const flags = [`--backup-dir=${path("backups")}`, "--peer-auto-tls", "--initial-cluster-token=own"];
+    await m0.start(...flags);
+    await m0.put("saved");
+    await expect.poll(() => ask(["quorate", "export", "key", `--from=${path("backups")}`], m0.url)).toContain("saved");
+    await m0.wipe();
+    await m0.start(...flags);
+    const { command, text } = await advised(m0.why, "To restore, stop all members", "quorate snapshot restore …");
+    expect(text).toContain("--backup-dir has backups");
+    await expect(m0.type("get key --command-timeout=1s")).rejects.toThrow();
+    await m0.stop();
+    await type(command, m0.url);
+    await m0.start(...flags);
+    await m0.serves("saved");
+
+    await m0.wipe();
+    await m0.start();
+    await m0.serves("");
+    await m0.start(...flags);
+    await m0.serves("");
+  });
+
+  test("empty members wait with one that cannot read its backups, and a late one joins beside their backups", async () => {
+    const { all, path } = await planMembers("new");
+    const [m0, m1, m2] = all;
+    await writeFile(path("file"), "");
+    await m0.start(`--backup-dir=${path("file")}/backups`);
+    await expect.poll(m0.why).toContain("the backups cannot be used");
+    // A round that times out on an overloaded host would count as silence.
+    await m1.start("--election-timeout=10000");
+    await expect.poll(m1.why).toContain("there are data at m0");
+    await m1.stop();
+
+    const flag = `--backup-dir=${path("backups")}`;
+    await m0.start(flag);
+    await m1.start(flag);
+    await m0.put("early");
+    await expect.poll(async () => (await readdir(path("backups"))).join()).toMatch(/\.db(,|$)/);
+    await stop(m0, m1);
+    await m2.start(flag);
+    await expect.poll(m2.why).toContain("If other members have kept their data, start them");
+    await m0.start(flag);
+    await m2.serves("early");
+  });
+
   test("a member that has lost its data is repaired, and the last one is forced, unless it was removed", async () => {
     const { all, bootstrap } = await planMembers("new");
     const [m0, m1, m2] = all;

@@ -1,7 +1,7 @@
 /**
  * What a starting process does next, given its flags, its disk and one round of answers. Nothing else decides what happens to old data.
  * With the states new and existing, it starts or exits, as etcd does. With auto it waits instead, and silence decides only for
- * --force-new-cluster.
+ * --force-new-cluster. Beside the backups of an earlier cluster, a bootstrap waits in each state.
  *
  * Its bootstrap has two phases. m0, m1 and m2 are empty, and have drawn the data ids a, b and c. Each hears the other two, and stores the
  * agreement (a, b, c). Each starts when it hears that all have stored it, or that a member runs on it.
@@ -31,6 +31,9 @@ import {
   nameOf,
   namesOf,
   type PeerReport,
+  type SurveyResult,
+  type WaitingProcess,
+  waitingProcessOf,
 } from "./waiting.js";
 
 /** What the flags say. */
@@ -42,6 +45,8 @@ export interface Policy {
   readonly isOwnUrl: (url: string) => boolean;
   /** The sorted initial members, only with the state auto. */
   readonly initialMembers: readonly { readonly name: string }[];
+  /** The `snapshot restore` that makes this member from its --backup-dir. */
+  readonly restoreCommand: string;
   readonly forceNewCluster: boolean;
   /** Read only for that flag. Undefined if the data do not name their own member yet. */
   readonly place?: StoredPlace | undefined;
@@ -94,7 +99,8 @@ export function nextStep(policy: Policy, disk: Disk, heard: Round | undefined): 
   const answers = heard?.answers ?? [];
   const kinships = clustersIn(answers).map(({ origin }) => kinshipOf(origin, disk.origin));
   const disposal = "disposal" in step ? step.disposal : undefined;
-  assert(step.kind !== (policy.state === "auto" ? "exit" : "wait"), "only auto waits, and it never exits");
+  if (policy.state === "auto") assert(step.kind !== "exit", "auto never exits");
+  else assert(step.kind !== "wait" || (policy.state === "new" && disk.kind === "empty"), "only a bootstrap waits");
   if (disposal === "replace") {
     assert(disk.kind === "damaged", "only an operator deletes intact data");
     assert(kinships.includes("own"), "only their own cluster replaces data");
@@ -168,7 +174,8 @@ function repairOrExit(policy: Policy, disk: Disk, { answers, awaitsRepair }: Rou
 }
 
 /** Beside a cluster that does not wait for it, an empty member would bootstrap a second one, or vote twice in a term. */
-function asInitial(policy: Policy, { answers, initial: own }: Round): Step {
+function asInitial(policy: Policy, round: Round): Step {
+  const { answers, initial: own } = round;
   assert(own !== undefined, "the flags of the state new say who the member is");
   // After `member repair` the disk may be new, and the flags still those of the first start.
   const start = asLearner(policy, { ...emptyDisk, own }, clustersIn(answers));
@@ -182,9 +189,31 @@ function asInitial(policy: Policy, { answers, initial: own }: Round): Step {
     if (cluster.origin?.isRestored && !hasJoined(known)) return exit("peer_restored", { id });
     hadLog ||= hasJoined(known);
   }
-  return hadLog
-    ? exit("data_lost", { id })
-    : { kind: "start", identity: own, isForced: policy.forceNewCluster };
+  if (hadLog) return exit("data_lost", { id });
+  if (!round.isStateFresh) return { kind: "readState" };
+  const others = answers.flatMap((answer) => waitingProcessOf(answer) ?? []);
+  return besideEarlierData(policy, round, others) ?? { kind: "start", identity: own, isForced: policy.forceNewCluster };
+}
+
+/**
+ * An empty cluster must not come up, without its users, in place of one that had data. A cluster that already runs has usually saved the
+ * backups itself, so only those that are shown to be of another one keep a late initial member from it.
+ */
+function besideEarlierData(
+  { state, restoreCommand }: Policy,
+  { self, answers }: SurveyResult,
+  others: readonly WaitingProcess[],
+): Step | undefined {
+  const running = clustersIn(answers).filter(hasCluster);
+  const savers = self.state?.savers ?? [];
+  const mayHaveSaved = ({ origin }: ClusterDirectory): boolean =>
+    savers.length === 0 || origin === undefined || Object.values(origin.dataIds).some((id) => savers.includes(id));
+  const blocked = [self, ...others].find((one) => one.state?.waitReason);
+  if (blocked === undefined || running.some(mayHaveSaved)) return undefined;
+  const finding = blocked.state!.waitReason;
+  if (state === "auto") return wait("earlier_data", { member: blocked.name, finding });
+  if (blocked !== self) return wait("data_at_peer", named([blocked]));
+  return wait("data_wiped", { finding, restoreCommand });
 }
 
 function secondCluster(policy: Policy, { clusterId, members }: ClusterDirectory, isSame: boolean): Step {
@@ -274,14 +303,15 @@ function objection({ initialMembers }: Policy, { self: own, answers }: Round): S
   return twin && wait("duplicate_name", { member: twin.name });
 }
 
-function towardsBootstrap({ initialMembers }: Policy, { self, answers, initial, isStateFresh }: Round): Step {
+function towardsBootstrap(policy: Policy, round: Round): Step {
+  const { self, answers, initial, isStateFresh } = round;
   if (initial === undefined && !isStateFresh) return { kind: "readState" };
   const waiting = answers.filter((answer) => answer.kind === "waiting");
-  const all = initialMembers.map(({ name }) =>
+  const all = policy.initialMembers.map(({ name }) =>
     name === self.name ? self : waiting.find((answer) => answer.name === name)!.process,
   );
-  const blocked = [self, ...all].find(({ state }) => state?.waitReason);
-  if (blocked) return wait("earlier_data", { member: blocked.name, finding: blocked.state!.waitReason });
+  const blocked = besideEarlierData(policy, round, all);
+  if (blocked) return blocked;
   const unread = all.filter(({ state }) => state === undefined);
   if (unread.length > 0) return wait("agreeing", named(unread));
 

@@ -9,7 +9,7 @@ const secondCluster =
 const keptData = "Its data may be the only copy. Start the other members. To delete the data: {discard}";
 
 export const reasons = {
-  /** With the state auto, the process waits. */
+  /** The process waits: with the state auto, or before it would bootstrap beside earlier data. */
   wait: {
     asking: ["the other members have not answered yet", "Ask again"],
     silent_peer: [
@@ -30,6 +30,12 @@ export const reasons = {
         "(with the Helm chart: kubectl create secret generic STATEFULSET-restore --from-literal=from=LOCATION, " +
         "and --from-file=identity=KEY-FILE if they are encrypted). " +
         "To begin empty, start them without it, and with an empty --backup-dir",
+    ],
+    data_wiped: [
+      "its data directory is empty, and it would serve an empty store, but {finding}",
+      "If other members have kept their data, start them. To restore, stop all members, move away what their data directories have, " +
+        'and run this for each, with its own name, directory and URL: "{restoreCommand}". ' +
+        "To begin empty, start it once without --backup-dir",
     ],
     different_backups: [
       "the initial members would restore different states ({states})",

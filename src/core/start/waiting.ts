@@ -8,12 +8,14 @@ export interface InitialState {
   readonly waitReason: string;
   /** Identifies the state to restore; "" for an empty store. */
   readonly backup: string;
+  /** The data ids of the members that have saved the backups in --backup-dir, if all are known. Only for the state new, and not told. */
+  readonly savers?: readonly string[];
 }
 
 export const emptyState: InitialState = { waitReason: "", backup: "" };
 
 /** All that the initial members must have in common. The cluster id is its hash. */
-export interface Agreement extends Omit<InitialState, "waitReason"> {
+export interface Agreement extends Pick<InitialState, "backup"> {
   /** The data ids, in the order of the initial members. */
   readonly dataIds: readonly string[];
 }

@@ -1,4 +1,4 @@
-/** The backups as a self-managed cluster sees them before its bootstrap (--restore-from). */
+/** The backups as a cluster sees them before its bootstrap. */
 import { statSync } from "node:fs";
 import { restoreMember } from "../../server/data-dir/restore-member.js";
 import type { RestorableState } from "../../server/data-dir/stored-backups.js";
@@ -83,4 +83,11 @@ async function isOutdated(state: RestorableState, from: string, backupDir: strin
   // The operator has preferred the chosen series to those that ran beside it.
   const laterMs = parseLocation(from).directory === backupDir ? state.timeMs : 0;
   return all.some(({ revision, sinceMs }) => revision > state.revision && sinceMs >= laterMs);
+}
+
+/** Implements `StoredBackups.savers`. */
+export async function saversOf(backupDir: string): Promise<readonly string[]> {
+  using archive = await openArchive(backupDir);
+  const all = await new Catalog(archive).list(nodeClock.nowMs());
+  return all.every(({ dataIds }) => dataIds.length > 0) ? all.flatMap(({ dataIds }) => dataIds) : [];
 }

@@ -4,6 +4,8 @@ import { resolve } from "node:path";
 import { durationFlag, textFlag, uintFlag } from "../../base/flags/flag-spec.js";
 import { silentLogger } from "../../base/logger.js";
 import { parseTime } from "../../base/text/parse-time.js";
+import { shell } from "../../base/text/printed-text.js";
+import { withoutCredentials } from "../../base/text/shown-arguments.js";
 import { BackupsDefinition } from "../../gen/quorate.js";
 import type { Member } from "../../member/contract.js";
 import { generatedHeader } from "../../net/api/header.js";
@@ -48,6 +50,8 @@ export const archives: Extension = {
     const usualIdentityFile = values.text("backup-identity-file");
     return {
       exist: async () => location !== "" && (await import("./restore.js")).hasBackups(location),
+      savers: async () => (await import("./bootstrap-source.js")).saversOf(location),
+      restoreArguments: location && restoreArguments(location, usualIdentityFile),
       newest: async (from, logger, { identityFile = usualIdentityFile, acceptedRevision }) =>
         (await import("./bootstrap-source.js")).newestState(from, location, {
           identityFile,
@@ -110,6 +114,11 @@ export const archives: Extension = {
     };
   },
 };
+
+function restoreArguments(location: string, identityFile: string): string {
+  const source = shell`${isUrl(location) ? withoutCredentials(location) : resolve(location)}`;
+  return source + (identityFile && shell` --backup-identity-file=${resolve(withoutCredentials(identityFile))}`);
+}
 
 function checkMethod(member: Member, flag: string, backups: () => Backups | undefined): ServiceMethod {
   const location = flag === "" || isUrl(flag) ? flag : resolve(flag);

@@ -49,6 +49,7 @@ export const standby: Extension = {
     const [first] = values.list("standby-of");
     if (first !== undefined && !isUrl(first)) await tryOpening(parseLocation(first).directory, {});
   },
+  copiesStore: (values) => values.list("standby-of").length > 0,
   configure: (values) => {
     const settings = readStandbySettings(values);
     const open = (context: ExtensionContext, backups?: FollowedBackups): ExtensionInstance => {

@@ -54,7 +54,7 @@ export interface StartPorts {
   readonly clear: () => Promise<void>;
   /** Resolves when it is durable. Undefined deletes the record. */
   readonly store: (record: BootstrapRecord | undefined) => Promise<void>;
-  /** Reads the backups. Called only while all initial members are empty. A rejection is a reason to wait. */
+  /** Reads the backups. Called only before this process would start as an initial member. A rejection is a reason to wait. */
   readonly readState: () => Promise<InitialState>;
   /** Creates the data directory with the agreed backup, or rejects and leaves none. */
   readonly restore: (agreement: Agreement, identity: AgreedIdentity, onBegin: () => void) => Promise<void>;
@@ -122,6 +122,7 @@ export class StartLoop {
     const { options, ports } = this;
     const repairUntilMs = ports.clock.monotonicMs() + options.repairWaitMs;
     let heard: Round | undefined;
+    let said: Pick<Round, "answers" | "initial"> = { answers: [] };
     while (true) {
       const step = nextStep(options, this.disk, heard);
       if (step.kind === "exit") return step;
@@ -136,16 +137,20 @@ export class StartLoop {
         initial: this.hasRestoreFailed ? undefined : this.agreedIdentity,
         isStateFresh: nowMs - this.stateReadMs < stateFreshMs,
       };
-      const round = (said: Pick<Round, "answers">) => ({
+      const round = (others: Pick<Round, "answers">) => ({
         ...own,
-        ...said,
+        ...others,
         isDialled: this.isDialled,
         awaitsRepair: ports.clock.monotonicMs() < repairUntilMs,
       });
-      const hearing = ports.hear(
-        (answers) => nextStep(options, this.disk, round({ answers })).kind === "start",
-      );
-      heard = round(await (options.state === "auto" ? this.unlessStopped(hearing) : hearing));
+      // Only an agreement needs answers that follow the reading, and each round waits for the silent members.
+      if (step.kind !== "readState" || options.state === "auto") {
+        const hearing = ports.hear(
+          (answers) => nextStep(options, this.disk, round({ answers })).kind === "start",
+        );
+        said = await (options.state === "auto" ? this.unlessStopped(hearing) : hearing);
+      }
+      heard = round(said);
     }
   }
 

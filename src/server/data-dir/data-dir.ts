@@ -20,11 +20,14 @@ const folderOfVolume = "lost+found";
 /** `snapshot restore` makes a member in a folder with this name and some letters more. */
 export const restoringFolder = "member.restoring-";
 
-/** True if `directory` does not exist, or has at most what interrupted restores left. False if it can not be read. */
+/**
+ * True if `directory` does not exist, or has at most what interrupted restores left, and the certificates of --auto-tls.
+ * False if it can not be read.
+ */
 export function isUnused(directory: string): boolean {
   try {
     return readdirSync(directory).every(
-      (name) => name === folderOfVolume || name.startsWith(restoringFolder),
+      (name) => name === folderOfVolume || name === "fixtures" || name.startsWith(restoringFolder),
     );
   } catch (error) {
     return (error as NodeJS.ErrnoException).code === "ENOENT";

@@ -1,11 +1,15 @@
-/** What a self-managed bootstrap needs of the backups. */
+/** What a bootstrap needs of the backups. */
 import type { ClusterId, EpochMs, Revision } from "../../base/brand.js";
 import type { Logger } from "../../base/logger.js";
 
-/** Both methods reject if the backups cannot be read. */
+/** The methods reject if the backups cannot be read. */
 export interface StoredBackups {
   /** True if --backup-dir has any. */
   exist(): Promise<boolean>;
+  /** The data ids of the members of all clusters that have saved there. None if a series does not show them. */
+  savers(): Promise<readonly string[]>;
+  /** The words with which `snapshot restore` reads --backup-dir, for a shell. "" without that flag. */
+  readonly restoreArguments: string;
   /** Also rejects if `location` has no state to restore, or those of several clusters. */
   newest(location: string, logger: Logger, settings: RestoreSettings): Promise<RestorableState>;
 }

@@ -130,6 +130,7 @@ export function buildServerConfig(values: MemberSettings, context: BuildContext)
     /** How to open each extension, with its settings. */
     extensions: context.extensions.map((extension) => opener(extension, values)),
     backups: context.extensions.find(({ storedBackups }) => storedBackups)?.storedBackups?.(values),
+    copiesStore: context.extensions.some(({ copiesStore }) => copiesStore?.(values)),
     /** A compaction sleeps `sleepMs` each time that it has read `revisions` more. */
     compactionPace: {
       revisions: values.positive("compaction-batch-limit"),

@@ -18,7 +18,7 @@ import type { ServerConfig } from "../flags/server-config.js";
 import { urlTexts } from "../flags/urls.js";
 import type { Listeners } from "../network/listeners.js";
 import { ownUrlTest, storedPlace } from "./discovery/own-urls.js";
-import { initialState } from "./initial-state.js";
+import { initialState, restoreCommand } from "./initial-state.js";
 import { peerCalls, surveyOptions } from "./peer-calls.js";
 import { openWaitingPorts } from "./waiting-ports.js";
 
@@ -111,6 +111,7 @@ async function runLoop(
       place: storedPlace(config, logged),
       initialMembers: managed?.initialMembers ?? [],
       forceNewCluster: member.forceNewCluster,
+      restoreCommand: restoreCommand(config),
       repairWaitMs: removal?.waitMs ?? 0,
       heartbeatMs: member.heartbeatMs,
       stored: managed && disk.kind === "empty" ? await loadAgreement(config) : undefined,
@@ -125,9 +126,10 @@ async function runLoop(
       store: (record) => storeAgreement(config, record),
       clear: () => removeEmptyMember(config),
       hear: async (isEnough) => {
-        if (managed === undefined) return bootstrap.hear(disk, urls, isEnough);
-        listening ??= openWaitingPorts(config, loop, { listeners: waitingPorts, logger });
+        if (managed !== undefined || loop.waiting.code !== "asking")
+          listening ??= openWaitingPorts(config, loop, { listeners: waitingPorts, logger });
         await listening;
+        if (managed === undefined) return bootstrap.hear(disk, urls, isEnough);
         return { answers: await survey(managed, calls, known) };
       },
     },

@@ -1,9 +1,11 @@
-/** The state with which a self-managed cluster begins: nothing, or the newest state of --restore-from. */
+/** The state with which a cluster begins: nothing, or the newest state of --restore-from. */
 
+import { resolve } from "node:path";
 import type { Logger } from "../../base/logger.js";
+import { shell } from "../../base/text/printed-text.js";
 import { discardAdvice } from "../../core/identity/conflicts.js";
 import { ReasonError, reason } from "../../core/start/reasons.js";
-import { emptyState } from "../../core/start/waiting.js";
+import { emptyState, type InitialState } from "../../core/start/waiting.js";
 import type { StartPorts } from "../../member/start/start-loop.js";
 import { idsAside } from "../data-dir/set-aside.js";
 import { usualWalDir } from "../flags/data-dir-flag.js";
@@ -28,7 +30,7 @@ export function initialState(
   return {
     readState: async () => {
       const request = await readRestoreRequest(bootstrap);
-      if (request === undefined) return { ...emptyState, waitReason: await earlierData(config) };
+      if (request === undefined) return stateWithoutRestore(config);
       return { waitReason: "", backup: (await newest(request)).id };
     },
     restore: async ({ backup }, { clusterId, dataId }, onBegin) => {
@@ -65,9 +67,30 @@ export function initialState(
   };
 }
 
-/** An empty cluster must not come up ready in place of one that had data. "" without a sign of such a one. */
-async function earlierData(config: ServerConfig): Promise<string> {
-  if (await config.backups?.exist()) return "--backup-dir has backups";
+/** Looks for signs of a cluster that had data. A self-managed standby looks too, because it may be the primary, with a forgotten flag. */
+async function stateWithoutRestore(config: ServerConfig): Promise<InitialState> {
+  const { backups } = config;
+  const isManaged = config.bootstrap.state === "auto";
+  if (config.copiesStore && !isManaged) return emptyState;
+  if (await backups?.exist()) {
+    const found = { ...emptyState, waitReason: "--backup-dir has backups" };
+    return isManaged ? found : { ...found, savers: await backups!.savers() };
+  }
   const ids = idsAside(config).join();
-  return ids && `old data were set aside (to delete them, ${discardAdvice(config.name, ids)})`;
+  const waitReason = ids && `old data were set aside (to delete them, ${discardAdvice(config.name, ids)})`;
+  return { ...emptyState, waitReason };
+}
+
+/** Computes `Policy.restoreCommand`. Anybody can read it, so it leaves out the token of a discovery service. */
+export function restoreCommand(config: ServerConfig): string {
+  const { name, dataDir, walDir, bootstrap, backups } = config;
+  const words = [
+    `quorate snapshot restore ${backups?.restoreArguments || "LOCATION"}`,
+    shell`--name=${name} --data-dir=${resolve(dataDir)}`,
+    ...(walDir === usualWalDir(dataDir) ? [] : [shell`--wal-dir=${resolve(walDir)}`]),
+    shell`--initial-advertise-peer-urls=${urlTexts(config.advertisePeerUrls).join()}`,
+    shell`--initial-cluster ${bootstrap.initialCluster || "NAME=URL,NAME=URL"}`,
+    ...(bootstrap.discovery ? [] : [shell`--initial-cluster-token=${bootstrap.token}`]),
+  ];
+  return words.join(" ");
 }

@@ -17,6 +17,7 @@ const empty: Own = {
   peerUrls: ["http://a"],
   isOwnUrl: (url) => url === "http://a",
   initialMembers: ["a", "b", "c"].map((name) => ({ name })),
+  restoreCommand: "restore",
   forceNewCluster: false,
   disk: emptyDisk,
   self: processOf("a"),
@@ -165,6 +166,8 @@ const placed = (change: Partial<StoredPlace>): Own => ({
 });
 const copy = placed({ isAdvertised: false, hasOwnList: true, unlistedUrls: ["http://a", "http://b"] });
 const repeated = placed({ flagUse: "repeated" });
+const backups = (savers: readonly string[]) => ({ state: { ...emptyState, waitReason: "backups", savers } });
+const wiped = (...savers: readonly string[]): Own => ({ ...first, self: processOf("a", backups(savers)) });
 const guarded = on("removed", { hasAuth: true });
 const added: Own = { ...empty, state: "existing" };
 const other = { ...record, id: 2n, name: "b", peerUrls: ["http://b"], clientUrls: ["http://b:2379"] };
@@ -294,6 +297,15 @@ test.each<[string, Own, PeerReport[] | undefined, string]>([
   ["new: the force flag at a copy", manual(copy), undefined, "(start forced)"],
   ["new: nobody was asked", first, undefined, "(ask)"],
   ["new: nobody answers", first, [], "(start as 1)"],
+  ["new: the backups were not read", { ...first, isStateFresh: false }, [], "(readState)"],
+  ["new: wiped beside its backups", wiped("x"), [], "(wait data_wiped)"],
+  ["new: the same beside empty members", wiped("x"), [member("b", awaited)], "(wait data_wiped)"],
+  ["new: the same beside their empty cluster", wiped("x"), [beside(awaited.a)], "(wait data_wiped)"],
+  ["new: the same beside its own cluster", wiped("a"), [member("b")], "(exit data_lost)"],
+  ["new: the same after a repair", wiped("x"), [repaired()], "(start as 9)"],
+  ["new: a peer waits beside backups", first, [waiting("b", backups([]))], "(wait data_at_peer)"],
+  ["new: late in a cluster that saves backups", wiped("x", "b"), [beside(awaited.a)], "(start as 1)"],
+  ["new: late, with unreadable backups", wiped(), [beside(awaited.a)], "(start as 1)"],
   ["new: a cluster awaits it", first, [beside(awaited.a)], "(start as 1)"],
   [
     "new: a peer has other flags, and no cluster",

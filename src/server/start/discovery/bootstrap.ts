@@ -5,6 +5,10 @@ import type { Logger } from "../../../base/logger.js";
 import type { ClusterDirectory } from "../../../core/ports/peer-rpcs.js";
 import type { Disk } from "../../../core/start/disk.js";
 import type { MemberReport, Round } from "../../../core/start/next-step.js";
+import type { PeerReport } from "../../../core/start/waiting.js";
+import { LostStatus } from "../../../http2/client/client-call.js";
+import { RpcStatus } from "../../../http2/rpc.js";
+import { askProcess } from "../../../net/peer/waiting.js";
 import { formatId } from "../../../member/cluster/ids.js";
 import { type MemberIdentity, scaledWaitMs } from "../../../member/settings.js";
 import type { InitialMember } from "../../../member/start/bootstrap.js";
@@ -56,7 +60,8 @@ export class Bootstrap {
         return { answers: await this.askAll(urls ?? (await this.configuredUrls())) };
       if (this.config.bootstrap.state === "existing") return { answers: await this.askOneByOne(isEnough) };
       const { memberId, clusterId, otherUrls } = await this.found();
-      return { answers: await this.askAll(otherUrls), initial: { memberId, clusterId } };
+      const answers = await this.askAll(otherUrls, (url, error) => this.askWaiting(url, error));
+      return { answers, initial: { memberId, clusterId } };
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
       // Damage is the more important error.
@@ -105,9 +110,26 @@ export class Bootstrap {
     }
   }
 
-  private async askAll(urls: readonly string[]): Promise<readonly MemberReport[]> {
-    const hear = async (url: string) => heardAt(url, await this.ask(url, knownTimeoutMs));
+  /** `orElse`: asks again where no member has answered. */
+  private async askAll(
+    urls: readonly string[],
+    orElse = (_url: string, error: unknown): Promise<PeerReport> => Promise.reject(error),
+  ): Promise<readonly PeerReport[]> {
+    const hear = (url: string) =>
+      this.ask(url, knownTimeoutMs).then(
+        (directory) => heardAt(url, directory),
+        (error: unknown) => orElse(url, error),
+      );
     return (await Promise.all(urls.map((url) => hear(url).catch(() => [])))).flat();
+  }
+
+  /** A process that has refused a call may wait beside backups which only it can see. A silent one is not asked twice. */
+  private async askWaiting(url: string, refusal: unknown): Promise<PeerReport> {
+    if (!(refusal instanceof RpcStatus) || refusal instanceof LostStatus) throw refusal;
+    const timeoutMs = scaledWaitMs(knownTimeoutMs, this.config.member);
+    const channel = await this.deps.connect(url, timeoutMs);
+    const answer = await askProcess(channel, { timeoutMs, metadata: {} }, "").finally(() => channel.close());
+    return { ...answer, at: { url }, name: undefined };
   }
 
   /** A silent member, or a host that DNS has forgotten, costs many seconds. So this asks and resolves no more than it must. */
