@@ -39,7 +39,7 @@ export function applyConfChangeEntry(
   }
   const change = decodeConfChange(entry.data);
   try {
-    changeMembership(change, state);
+    changeMembership(change, state.membership, state.flags.learnersMax);
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
     state.setConfState(raft.applyConfChange({ ...change, nodeId: 0n }), entry.index);
@@ -58,7 +58,8 @@ function withoutRemoved(change: ConfChangeV2, membership: Membership): ConfChang
   return { ...change, changes };
 }
 
-function changeMembership(change: ConfChange, { membership, flags }: ReplicatedState): void {
+/** Errors: StoreError if the change is refused. */
+export function changeMembership(change: ConfChange, membership: Membership, learnersMax: number): void {
   const context = decodeChangeContext(change.context);
   const described = {
     id: change.nodeId,
@@ -73,7 +74,7 @@ function changeMembership(change: ConfChange, { membership, flags }: ReplicatedS
       return;
     case ConfChangeType.AddLearnerNode:
       // Members of etcd have checked nothing before they proposed this.
-      if (membership.hasEtcd) membership.checkLearners(flags.learnersMax);
+      if (membership.hasEtcd) membership.checkLearners(learnersMax);
       membership.add({ ...described, isLearner: true }, context?.plan);
       return;
     case ConfChangeType.RemoveNode:

@@ -4,7 +4,7 @@
  *
  * The record of one that an operator has removed or replaced also has its peer URLs, so that a self-managed cluster does not admit it under a
  * new id. Only a leader's answer to a join depends on them, and never the result of an entry. So they need no feature version: release 0.7
- * reads only the key of the record.
+ * reads only the key of the record. A restore passes them on (core/member/former-members.ts).
  */
 import type { MemberId } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
@@ -50,7 +50,7 @@ export class RemovedMembers {
     return this.removed.has(id);
   }
 
-  add({ id, peerUrls }: MemberRecord, removal: Removal): void {
+  add({ id, peerUrls }: ExcludedMember, removal: Removal): void {
     // The last removal at a URL decides. Release 0.7 may have added this member, and it ends no exclusion.
     this.readmit(peerUrls);
     this.removed.add(id);

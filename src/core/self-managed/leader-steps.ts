@@ -7,7 +7,7 @@
 import type { MemberId } from "../../base/brand.js";
 import { shell } from "../../base/text/printed-text.js";
 import { type AutomaticChange, AutomaticChange_Kind as Kind } from "../../gen/lifecycle.js";
-import { sharesUrl } from "../identity/origin.js";
+import { isAwaited, sharesUrl } from "../identity/origin.js";
 import { addWords, type MemberChange } from "../membership/change.js";
 import { type MemberRecord, votersOf } from "../membership/member-record.js";
 import type { JoinAnswer, JoinRequest } from "./join.js";
@@ -49,6 +49,7 @@ export function joinStep(
   const [member] = listed;
   if (member === undefined) return exclusion(request, cluster) ?? addition(request, cluster);
   if (cluster.isReachable(member.id)) return wait(`another process is still connected as ${name}`);
+  if (isAwaited(member) && cluster.excluded.some((one) => sharesUrl(one, member))) return listedByRestore(member, cluster);
   const isUnused = member.name === "" && !hasEntries(member.id);
   const grant = cluster.record.grants.find((one) => one.member === member.id);
   if (isUnused && grant === undefined) return { kind: "grant", memberId: member.id };
@@ -62,11 +63,23 @@ function exclusion(
   { excluded, members }: ManagedCluster,
 ): Wait | undefined {
   if (!excluded.some((one) => one.id === request.formerId || sharesUrl(one, request))) return undefined;
-  const endpoints = votersOf(members).flatMap(({ clientUrls }) => clientUrls);
-  const target = shell`${endpoints.join()}`;
+  const target = endpointsOf(members);
   return wait(
     `it stays out, because an operator has removed or replaced it; stop it, or admit it again: quorate ${addWords(request)} --endpoints=${target}`,
   );
+}
+
+/** `snapshot restore` makes a member of each one in its list. One that was removed before is wanted only if it was restored too. */
+function listedByRestore(member: MemberRecord, { members }: ManagedCluster): Wait {
+  const words = `${member.id.toString(16)} --endpoints=${endpointsOf(members)}`;
+  return wait(
+    `it was listed in a restore, but an operator had removed it before; to keep it out: quorate member remove ${words}. To admit it: quorate member repair ${words}`,
+  );
+}
+
+function endpointsOf(members: readonly MemberRecord[]): string {
+  const urls = votersOf(members).flatMap(({ clientUrls }) => clientUrls);
+  return shell`${urls.join()}`;
 }
 
 function addition(

@@ -47,6 +47,10 @@ export const reasons = {
       "the restore has failed: {error}",
       "It tries again, or joins the others once they have a leader",
     ],
+    removed_before: [
+      "an operator had removed or replaced it before the state to restore",
+      'The other initial members restore without it, so stop it once they serve. If all were removed, list the present members in --initial-cluster, or restore these by hand with "quorate snapshot restore"',
+    ],
     other_site: [
       "the state to restore names another site ({sites}), which may be the primary by now",
       'If it is, let this site begin empty, and follow it (docs/reference/membership.md#a-restore-beside-a-second-site). If this site shall accept writes, start all with --restore-as-primary={revision} (with the Helm chart: add the key "as-primary" with that number to the Secret)',

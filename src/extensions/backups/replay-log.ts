@@ -11,6 +11,7 @@ import { silentLogger } from "../../base/logger.js";
 import { LongEntry } from "../../core/apply/applier.js";
 import { SessionTable } from "../../core/auth/sessions.js";
 import { leaseMetrics } from "../../core/lease/lease-metrics.js";
+import type { FormerMembers } from "../../core/member/former-members.js";
 import type { ReplicatedState } from "../../core/member/replicated-state.js";
 import type { HashResult } from "../../core/mvcc/compaction-hash.js";
 import type { Clock } from "../../core/ports/clock.js";
@@ -31,6 +32,8 @@ interface ReplayOptions {
   readonly snapshotRecord: SnapshotRecord;
   /** Compare the keys with each hash that the cluster has recorded. */
   readonly checksHashes?: boolean;
+  /** Gets the entries about the members. */
+  readonly former?: FormerMembers;
 }
 
 export interface ReplayResult {
@@ -61,7 +64,7 @@ export function offlineState(store: RevisionStore, clock: Clock): Promise<Replic
 export async function replayLog(
   store: RevisionStore,
   batches: AsyncIterable<Batch>,
-  { until, snapshotRecord, checksHashes }: ReplayOptions,
+  { until, snapshotRecord, checksHashes, former }: ReplayOptions,
   clock: Clock,
 ): Promise<ReplayResult> {
   const state = await offlineState(store, clock);
@@ -69,6 +72,7 @@ export async function replayLog(
     state,
     snapshotRecord,
     until.kind === "revision" ? until.revision : Number.POSITIVE_INFINITY,
+    former,
   );
   let verified: HashResult | undefined;
   for await (const batch of batches) {
@@ -121,6 +125,7 @@ export class Replay {
     private readonly state: ReplicatedState,
     private readonly snapshotRecord: SnapshotRecord,
     private readonly last: Revision,
+    private readonly former?: FormerMembers,
   ) {
     this.verified = state.mvcc.revision;
     this.sealedRole = state.records.getState(replicationKey);
@@ -129,7 +134,10 @@ export class Replay {
   /** Returns false at the end of the replay. Errors: SnapshotError. */
   apply({ entries, revision, timeMs }: Batch): boolean {
     for (const entry of entries) {
-      if (!isReplayed(entry)) continue;
+      if (!isReplayed(entry)) {
+        this.former?.apply(entry);
+        continue;
+      }
       if (!this.applyEntry(entry)) return false;
       this.lastIndex = entry.index;
       this.timeMs = timeMs;

@@ -119,10 +119,10 @@ async function restoreState(
     const cluster = await restoreMember(
       open,
       { ...member, highestRevision },
-      async (store, snapshotRecord) => {
+      async (store, snapshotRecord, former) => {
         isReplaying = true;
         const batches = reported(found.batches(archive, onRough), found.revision, logger);
-        const replayed = await replayLog(store, batches, { until, snapshotRecord, checksHashes }, clock);
+        const replayed = await replayLog(store, batches, { until, snapshotRecord, checksHashes, former }, clock);
         verified = replayed.verified;
         timeMs = replayed.timeMs ?? timeMs;
         const advice = "later writes are in the backups of the cluster that took over";

@@ -8,6 +8,8 @@ import { inSteps } from "../../base/async/next-turn.js";
 import type { Index, Revision } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
 import { silentLogger } from "../../base/logger.js";
+import { FormerMembers } from "../../core/member/former-members.js";
+import { ReasonError, reason } from "../../core/start/reasons.js";
 import { decodeNumber, revisionKey } from "../../core/member/replicated-state.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { SnapshotRecord } from "../../core/ports/durable-log.js";
@@ -19,6 +21,7 @@ import { encodeIdentity } from "../../member/start/log-identity.js";
 import { makeDirectory, renameDurably } from "../../storage/directory.js";
 import type { EtcdFile } from "../../storage/etcd/etcd-file.js";
 import {
+  keepMembers,
   type RestoredSnapshotRecord,
   restoreStore,
   startTimeline,
@@ -39,12 +42,12 @@ import type { RestoreFlags } from "./stored-backups.js";
 type FetchSnapshot = (scratch: string) => Promise<EtcdFile>;
 
 /** Adds what came after the snapshot, and returns its last index, or 0. `begin`: where the log of the new member begins. */
-type AddLaterEntries = (store: RevisionStore, begin: SnapshotRecord) => Promise<Index>;
+type AddLaterEntries = (store: RevisionStore, begin: SnapshotRecord, former: FormerMembers) => Promise<Index>;
 
 /**
  * Writes nothing before all flags and the SHA-256 of an open file are checked. The directory `member` appears complete or not at all.
  * What an interrupted restore has left is removed.
- * Errors: ConfigError and SnapshotError with etcd's texts, and those of the system.
+ * Errors: ConfigError and SnapshotError with etcd's texts, ReasonError in a server that was removed, and those of the system.
  */
 export async function restoreMember(
   source: EtcdFile | FetchSnapshot,
@@ -69,31 +72,40 @@ export async function restoreMember(
   const unfinished = await mkdtemp(join(dataDir, restoringFolder));
   try {
     const store = join(unfinished, "store");
-    const { replayedIndex, ...snapshotRecord } = await withClosedStore(
+    const former = new FormerMembers();
+    const { replayedIndex, ...restored } = await withClosedStore(
       store,
       silentLogger,
       async (opened) => {
-        const fill = (file: EtcdFile) => restoreStore(file, opened, founding.members);
+        const fill = (file: EtcdFile) => restoreStore(file, opened, founding.members, former);
         const begin = await (typeof source === "function"
           ? withFetched(await source(join(unfinished, "snapshot")), flags, fill)
           : fill(source));
-        const replayedIndex = await addLater(opened, begin);
+        const replayedIndex = await addLater(opened, begin, former);
         const { others, relatedSites } = decodeReplicationRecord(opened.getState(replicationKey));
         flags.checkSites?.([...new Set([...others, ...relatedSites.flatMap(({ endpoints }) => endpoints)])]);
         return { ...begin, replayedIndex, revision: decodeNumber(opened.getState(revisionKey), 1) };
       },
     );
     const { revisionBump: bump, highestRevision = 0 } = flags;
-    checkBump(bump, snapshotRecord.revision, highestRevision);
+    checkBump(bump, restored.revision, highestRevision);
     const dataId = flags.dataId ?? newDataId();
-    const backupId = backupIdOf(snapshotRecord, flags);
+    const backupId = backupIdOf(restored, flags);
     const timeline = { id: `restored-${backupId}`, bump, highestRevision };
-    await withClosedStore(store, silentLogger, (opened) => startTimeline(opened, snapshotRecord, timeline));
+    const members = isServer ? former.stillWanted(founding.members) : founding.members;
+    if (!members.some(({ id }) => id === founding.memberId)) throw new ReasonError(reason("removed_before", {}));
+    const snapshotRecord = await withClosedStore(store, silentLogger, async (opened) => {
+      const record = { ...restored, confState: keepMembers(opened, members) };
+      former.passOnExclusions(opened, members);
+      if (isServer) former.passOnSize(opened, founding.members);
+      await startTimeline(opened, record, timeline);
+      return record;
+    });
     writeLineage(unfinished, { dataId, backupId, replayedIndex, inLog: true, known: {} });
     keepEtcdOut(unfinished);
     await writeLog(walDir ?? join(unfinished, "wal"), encodeIdentity(founding, dataId), snapshotRecord);
     await renameDurably(unfinished, member);
-    return { ...founding, revision: snapshotRecord.revision };
+    return { ...founding, members, revision: snapshotRecord.revision };
   } catch (error) {
     await rm(unfinished, { recursive: true, force: true });
     // Another program may have used the directory meanwhile. Then it stays.

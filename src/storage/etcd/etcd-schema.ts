@@ -23,6 +23,7 @@ export type BucketName =
   | (typeof etcdBuckets)[number]
   /** This bucket is our own, and etcd ignores it. */
   | "quorateLimits"
+  | "quorateMembers"
   | "quorateStandby";
 
 /** Keys of the bucket `meta`. */

@@ -4,6 +4,10 @@
  */
 
 import type { Revision } from "../../base/brand.js";
+import { bytesToLatin1, utf8Text } from "../../base/bytes.js";
+import type { FormerMembers } from "../../core/member/former-members.js";
+import type { Pair } from "./bbolt/page.js";
+import { decodeMemberJson } from "./etcd-schema.js";
 import { usageLimitsKey } from "../../core/apply/usage-limits.js";
 import {
   confStateKey,
@@ -17,7 +21,7 @@ import { featureVersionKey, memberPrefix } from "../../core/membership/membershi
 import type { SnapshotRecord } from "../../core/ports/durable-log.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
 import { encodeConfState } from "../../core/raft/codec.js";
-import { emptyConfState } from "../../core/raft/types.js";
+import { type ConfState, emptyConfState } from "../../core/raft/types.js";
 import {
   decodeReplicationRecord,
   encodeReplicationRecord,
@@ -37,20 +41,22 @@ export interface RestoredSnapshotRecord extends SnapshotRecord {
 }
 
 /**
- * `store` is new, and `members` are all of the new cluster. Returns the snapshot record with which the log begins. Call `startTimeline` when the store has its last write. Errors: SnapshotError,
+ * `store` is new, and `members` are all of the new cluster. `former` gets those of the old one. Returns the snapshot record with which the
+ * log begins. Call `startTimeline` when the store has its last write. Errors: SnapshotError,
  * and those of the store.
  */
 export async function restoreStore(
   file: FileBytes,
   store: RevisionStore,
   members: readonly MemberRecord[],
+  former?: FormerMembers,
 ): Promise<RestoredSnapshotRecord> {
-  const voters = members.map(({ id }) => id).sort((a, b) => (a < b ? -1 : 1));
-  const snapshotRecord = { index: members.length, term: 1, confState: { ...emptyConfState, voters } };
+  const snapshotRecord = { index: members.length, term: 1, confState: confStateOf(members) };
   const importOther: ImportChoices["importOther"] = (bucket, pair, target) => {
     if (bucket === "quorateStandby")
       target.setState(replicationKey, StandbyState.encode(StandbyState.decode(pair.value)).finish());
     else importLimits(bucket, pair, target);
+    if (former !== undefined) importFormer(bucket, pair, former);
   };
   const choices = { keepsEmptyRecords: false, importOther };
   const { contentHash } = await fillStore(file, store, snapshotRecord, choices);
@@ -60,6 +66,26 @@ export async function restoreStore(
   store.setState(confStateKey, encodeConfState(snapshotRecord.confState));
   await flushStore(store, snapshotRecord);
   return { ...snapshotRecord, content: `${revision} ${contentHash}` };
+}
+
+function confStateOf(members: readonly MemberRecord[]): ConfState {
+  return { ...emptyConfState, voters: members.map(({ id }) => id).sort((a, b) => (a < b ? -1 : 1)) };
+}
+
+function importFormer(bucket: string, { key, value }: Pair, former: FormerMembers): void {
+  if (bucket === "quorateMembers") former.setState(bytesToLatin1(key), Uint8Array.from(value));
+  if (bucket !== "members") return;
+  const member = decodeMemberJson(utf8Text(value));
+  former.setState(idKey(memberPrefix, member.id), encodeMember(member));
+}
+
+/** Takes the other members out of a restored store, and returns its new configuration. Flush the store afterwards. */
+export function keepMembers(store: RevisionStore, kept: readonly MemberRecord[]): ConfState {
+  const keys = kept.map(({ id }) => idKey(memberPrefix, id));
+  for (const [key] of [...store.listState(memberPrefix)]) if (!keys.includes(key)) store.setState(key, undefined);
+  const confState = confStateOf(kept);
+  store.setState(confStateKey, encodeConfState(confState));
+  return confState;
 }
 
 /** The members are those of the old cluster, so they are left out. */

@@ -105,9 +105,10 @@ export function pairOfState(key: string, value: Uint8Array): BucketPair | undefi
     case finishedCompactionKey:
       // A view may leave out the dead revisions of a later compaction (snapshot.ts).
       return undefined;
-    case featureVersionKey:
     case selfManagedKey:
-      // A restored cluster has members and a log of its own.
+      return ownMemberPair(key, value);
+    case featureVersionKey:
+      // A restored cluster has a log of its own.
       return undefined;
     case replicationKey:
       return { bucket: "quorateStandby", key: utf8Bytes("state"), value };
@@ -117,6 +118,15 @@ export function pairOfState(key: string, value: Uint8Array): BucketPair | undefi
     default:
       throw new AssertionError(`a backup has no place for the state record ${key}`);
   }
+}
+
+/** The record of a removed member, if it has more than etcd's file can say. */
+export function exclusionPair(key: string, value: Uint8Array): BucketPair | undefined {
+  return key.startsWith(removedPrefix) && value.length > 0 ? ownMemberPair(key, value) : undefined;
+}
+
+function ownMemberPair(key: string, value: Uint8Array): BucketPair {
+  return { bucket: "quorateMembers", key: utf8Bytes(key), value };
 }
 
 export function metaPair(key: string, value: Uint8Array): BucketPair {

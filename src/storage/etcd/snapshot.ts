@@ -32,7 +32,7 @@ import {
   etcdBuckets,
   metaKeys,
 } from "./etcd-schema.js";
-import { type BucketPair, compactionPair, metaPair, pairOfState } from "./save-state.js";
+import { type BucketPair, compactionPair, exclusionPair, metaPair, pairOfState } from "./save-state.js";
 import { WaitingPairs } from "./waiting-pairs.js";
 
 export interface Snapshot {
@@ -107,6 +107,8 @@ async function* fill(
       if (key === revisionKey) revision = decodeNumber(value, 1);
       if (key === scheduledCompactionKey) compacted = decodeNumber(value, 1);
       if (key === finishedCompactionKey) finished = Math.max(finished, decodeNumber(value, -1));
+      const exclusion = exclusionPair(key, value);
+      if (exclusion !== undefined) rest.add(exclusion);
       const pair = pairOfState(key, value);
       if (pair?.bucket === "auth" || pair?.bucket === "cluster") settings.push(pair);
       if (pair?.bucket === "lease") leases.add(pair.key, pair.value);
