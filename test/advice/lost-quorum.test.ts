@@ -232,8 +232,9 @@ test("a --force-new-cluster that has stayed removes none of three after a power 
   await m1.put("missed");
   await stop(m1, m2);
   await m0.start("--force-new-cluster");
-  const { text } = await advised(m0.why, "start the member once without it, and then with it");
-  expect(text).toContain("m0 is ignoring --force-new-cluster");
+  await expect
+    .poll(m0.why)
+    .toMatch(/m0 is ignoring --force-new-cluster.*\n.*once without it, and then with it/);
   await m1.start();
   await m0.serves("missed");
 

@@ -17,9 +17,12 @@ test("--restore-from leaves out a removed initial member, and the users and righ
   given.push("role add reader", "role grant-permission reader read key", "user grant-role kept reader");
   for (const line of given) await m0.type(line);
   await expect.poll(async () => (await readdir(path("backups"))).join()).toMatch(/\.db(,|$)/);
-  for (const line of ["member remove m1", "user delete gone", "role revoke-permission reader key"]) await m0.type(line);
+  for (const line of ["member remove m1", "user delete gone", "role revoke-permission reader key"])
+    await m0.type(line);
   await m0.put("last");
-  await expect.poll(() => ask(["quorate", "export", "key", `--from=${path("backups")}`], m0.url)).toContain("last");
+  await expect
+    .poll(() => ask(["quorate", "export", "key", `--from=${path("backups")}`], m0.url))
+    .toContain("last");
 
   await Promise.all([m0.wipe(), m1.wipe()]);
   const restore = `--restore-from=${path("backups")}`;
@@ -54,8 +57,8 @@ test("after snapshot restore, a replaced member stays out, also if the list name
 
   for (const member of [m0, m1]) await member.restore(path("file.db"));
   await start(m0, m1, m2);
-  const { text } = await advised(m2.why, "but an operator had removed it before");
-  await type(/quorate member repair \w+ \S+/.exec(text)![0].split(" "));
+  const { command } = await advised(m2.why, "but an operator had removed it before");
+  await type(command);
   await m2.serves("old");
 
   await Promise.all([m0, m1, m2].map((member) => member.restore(path("file.db"))));

@@ -83,7 +83,9 @@ longTest("a standby of backups that another cluster has replaced serves its own 
   const standby = await server({ standbyOf: [backupDir] });
   await expect.poll(() => typed(standby, "get", "key", "--consistency=s")).toBe("key\nold\n");
   await lost.stop();
-  await server({ backupDir });
+  const empty = await lastingSite();
+  await (await server(empty)).stop();
+  await server({ ...empty, backupDir });
   await type(
     (await advised(why(standby), "to serve them: quorate standby promote")).command,
     standby.endpoint,

@@ -87,10 +87,16 @@ describe("with the state new", () => {
     const flags = [`--backup-dir=${path("backups")}`, "--peer-auto-tls", "--initial-cluster-token=own"];
     await m0.start(...flags);
     await m0.put("saved");
-    await expect.poll(() => ask(["quorate", "export", "key", `--from=${path("backups")}`], m0.url)).toContain("saved");
+    await expect
+      .poll(() => ask(["quorate", "export", "key", `--from=${path("backups")}`], m0.url))
+      .toContain("saved");
     await m0.wipe();
     await m0.start(...flags);
-    const { command, text } = await advised(m0.why, "To restore, stop all members", "quorate snapshot restore …");
+    const { command, text } = await advised(
+      m0.why,
+      "To restore, stop all members",
+      "quorate snapshot restore …",
+    );
     expect(text).toContain("--backup-dir has backups");
     await expect(m0.type("get key --command-timeout=1s")).rejects.toThrow();
     await m0.stop();

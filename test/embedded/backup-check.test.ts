@@ -10,9 +10,10 @@ test("each member answers for its own backup location, and its status has a fail
   const { create, path } = await planEmbedded(3);
   await writeFile(path("file"), "");
   const flags = [{ backupDir: path("backups") }, { backupDir: path("file") }, {}];
-  const servers = await Promise.all(
-    flags.map((own, at) => create(at, { ...own, initialClusterState: "new" }).start()),
-  );
+  const start = (at: number) => create(at, { ...flags[at], initialClusterState: "new" }).start();
+  // A member that cannot read its location begins no cluster, but joins one.
+  const [first, third] = await Promise.all([start(0), start(2)]);
+  const servers = [first, await start(1), third];
   await using client = connect({ endpoints: servers.flatMap(({ endpoints }) => endpoints) });
   const [working, broken, without] = servers.map(({ endpoints }) => ({ endpoint: endpoints[0]! }));
   const { maintenance } = client;

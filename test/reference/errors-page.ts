@@ -147,7 +147,8 @@ The other errors of our own [limits](limits.md) and of a [standby](standby.md#cl
 services: they may have granted a lease or queued the caller before the refusal.`,
   table(errorColumns, refusals),
   "## Why a start waits",
-  `A [self-managed](../operate/members.md) process that is no member yet refuses each call with the status Unavailable, and the call has no effect.
+  `A [self-managed](../operate/members.md) process waits until it can be a member. With the state \`new\`, only an empty one
+[beside backups](membership.md#an-empty-member-beside-backups) does. A waiting process refuses each call with the status Unavailable, and the call has no effect.
 The code is the \`reason\` in its log, in the metric \`quorate_start_waiting\`, and in a \`google.rpc.ErrorInfo\` of the domain \`start.quorate\` in the
 details of the status.`,
   reasonTable(reasons.wait),

@@ -65,7 +65,8 @@ export class FormerMembers {
   passOnSize(records: StateRecords, initialMembers: readonly MemberRecord[]): void {
     const { selfManaged: old } = this.membership;
     const isListed = (member: MemberRecord): boolean => initialMembers.some((one) => sharesUrl(one, member));
-    if (old === undefined || old.size >= initialMembers.length || !this.membership.members().every(isListed)) return;
+    if (old === undefined || old.size >= initialMembers.length || !this.membership.members().every(isListed))
+      return;
     const isShrinking = old.size < [...records.listState(memberPrefix)].length;
     const record = { ...firstRecord(old.size, old.fileSize), isShrinking };
     records.setState(selfManagedKey, LifecycleRecord.encode(record).finish());

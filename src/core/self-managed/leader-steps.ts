@@ -49,7 +49,8 @@ export function joinStep(
   const [member] = listed;
   if (member === undefined) return exclusion(request, cluster) ?? addition(request, cluster);
   if (cluster.isReachable(member.id)) return wait(`another process is still connected as ${name}`);
-  if (isAwaited(member) && cluster.excluded.some((one) => sharesUrl(one, member))) return listedByRestore(member, cluster);
+  if (isAwaited(member) && cluster.excluded.some((one) => sharesUrl(one, member)))
+    return listedByRestore(member, cluster);
   const isUnused = member.name === "" && !hasEntries(member.id);
   const grant = cluster.record.grants.find((one) => one.member === member.id);
   if (isUnused && grant === undefined) return { kind: "grant", memberId: member.id };
@@ -73,7 +74,7 @@ function exclusion(
 function listedByRestore(member: MemberRecord, { members }: ManagedCluster): Wait {
   const words = `${member.id.toString(16)} --endpoints=${endpointsOf(members)}`;
   return wait(
-    `it was listed in a restore, but an operator had removed it before; to keep it out: quorate member remove ${words}. To admit it: quorate member repair ${words}`,
+    `it was listed in a restore, but an operator had removed it before; remove it again, or admit it: quorate member repair ${words}`,
   );
 }
 

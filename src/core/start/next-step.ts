@@ -100,7 +100,11 @@ export function nextStep(policy: Policy, disk: Disk, heard: Round | undefined): 
   const kinships = clustersIn(answers).map(({ origin }) => kinshipOf(origin, disk.origin));
   const disposal = "disposal" in step ? step.disposal : undefined;
   if (policy.state === "auto") assert(step.kind !== "exit", "auto never exits");
-  else assert(step.kind !== "wait" || (policy.state === "new" && disk.kind === "empty"), "only a bootstrap waits");
+  else
+    assert(
+      step.kind !== "wait" || (policy.state === "new" && disk.kind === "empty"),
+      "only a bootstrap waits",
+    );
   if (disposal === "replace") {
     assert(disk.kind === "damaged", "only an operator deletes intact data");
     assert(kinships.includes("own"), "only their own cluster replaces data");
@@ -192,7 +196,13 @@ function asInitial(policy: Policy, round: Round): Step {
   if (hadLog) return exit("data_lost", { id });
   if (!round.isStateFresh) return { kind: "readState" };
   const others = answers.flatMap((answer) => waitingProcessOf(answer) ?? []);
-  return besideEarlierData(policy, round, others) ?? { kind: "start", identity: own, isForced: policy.forceNewCluster };
+  return (
+    besideEarlierData(policy, round, others) ?? {
+      kind: "start",
+      identity: own,
+      isForced: policy.forceNewCluster,
+    }
+  );
 }
 
 /**
@@ -207,7 +217,9 @@ function besideEarlierData(
   const running = clustersIn(answers).filter(hasCluster);
   const savers = self.state?.savers ?? [];
   const mayHaveSaved = ({ origin }: ClusterDirectory): boolean =>
-    savers.length === 0 || origin === undefined || Object.values(origin.dataIds).some((id) => savers.includes(id));
+    savers.length === 0 ||
+    origin === undefined ||
+    Object.values(origin.dataIds).some((id) => savers.includes(id));
   const blocked = [self, ...others].find((one) => one.state?.waitReason);
   if (blocked === undefined || running.some(mayHaveSaved)) return undefined;
   const finding = blocked.state!.waitReason;

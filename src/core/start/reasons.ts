@@ -33,9 +33,7 @@ export const reasons = {
     ],
     data_wiped: [
       "its data directory is empty, and it would serve an empty store, but {finding}",
-      "If other members have kept their data, start them. To restore, stop all members, move away what their data directories have, " +
-        'and run this for each, with its own name, directory and URL: "{restoreCommand}". ' +
-        "To begin empty, start it once without --backup-dir",
+      'If other members have kept their data, start them, and list them in its --initial-cluster. To restore, stop all members, move away what their data directories have, and run this for each, with its own name, directory and URL: "{restoreCommand}". To begin empty, start it once without --backup-dir',
     ],
     different_backups: [
       "the initial members would restore different states ({states})",

@@ -117,7 +117,9 @@ export const archives: Extension = {
 
 function restoreArguments(location: string, identityFile: string): string {
   const source = shell`${isUrl(location) ? withoutCredentials(location) : resolve(location)}`;
-  return source + (identityFile && shell` --backup-identity-file=${resolve(withoutCredentials(identityFile))}`);
+  return (
+    source + (identityFile && shell` --backup-identity-file=${resolve(withoutCredentials(identityFile))}`)
+  );
 }
 
 function checkMethod(member: Member, flag: string, backups: () => Backups | undefined): ServiceMethod {

@@ -122,7 +122,12 @@ async function restoreState(
       async (store, snapshotRecord, former) => {
         isReplaying = true;
         const batches = reported(found.batches(archive, onRough), found.revision, logger);
-        const replayed = await replayLog(store, batches, { until, snapshotRecord, checksHashes, former }, clock);
+        const replayed = await replayLog(
+          store,
+          batches,
+          { until, snapshotRecord, checksHashes, former },
+          clock,
+        );
         verified = replayed.verified;
         timeMs = replayed.timeMs ?? timeMs;
         const advice = "later writes are in the backups of the cluster that took over";

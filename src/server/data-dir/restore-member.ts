@@ -9,11 +9,11 @@ import type { Index, Revision } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
 import { silentLogger } from "../../base/logger.js";
 import { FormerMembers } from "../../core/member/former-members.js";
-import { ReasonError, reason } from "../../core/start/reasons.js";
 import { decodeNumber, revisionKey } from "../../core/member/replicated-state.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { SnapshotRecord } from "../../core/ports/durable-log.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
+import { ReasonError, reason } from "../../core/start/reasons.js";
 import { decodeReplicationRecord, replicationKey } from "../../core/timelines/record.js";
 import { processLoop } from "../../loop/process-loop.js";
 import type { MemberIdentity } from "../../member/settings.js";
@@ -73,27 +73,24 @@ export async function restoreMember(
   try {
     const store = join(unfinished, "store");
     const former = new FormerMembers();
-    const { replayedIndex, ...restored } = await withClosedStore(
-      store,
-      silentLogger,
-      async (opened) => {
-        const fill = (file: EtcdFile) => restoreStore(file, opened, founding.members, former);
-        const begin = await (typeof source === "function"
-          ? withFetched(await source(join(unfinished, "snapshot")), flags, fill)
-          : fill(source));
-        const replayedIndex = await addLater(opened, begin, former);
-        const { others, relatedSites } = decodeReplicationRecord(opened.getState(replicationKey));
-        flags.checkSites?.([...new Set([...others, ...relatedSites.flatMap(({ endpoints }) => endpoints)])]);
-        return { ...begin, replayedIndex, revision: decodeNumber(opened.getState(revisionKey), 1) };
-      },
-    );
+    const { replayedIndex, ...restored } = await withClosedStore(store, silentLogger, async (opened) => {
+      const fill = (file: EtcdFile) => restoreStore(file, opened, founding.members, former);
+      const begin = await (typeof source === "function"
+        ? withFetched(await source(join(unfinished, "snapshot")), flags, fill)
+        : fill(source));
+      const replayedIndex = await addLater(opened, begin, former);
+      const { others, relatedSites } = decodeReplicationRecord(opened.getState(replicationKey));
+      flags.checkSites?.([...new Set([...others, ...relatedSites.flatMap(({ endpoints }) => endpoints)])]);
+      return { ...begin, replayedIndex, revision: decodeNumber(opened.getState(revisionKey), 1) };
+    });
     const { revisionBump: bump, highestRevision = 0 } = flags;
     checkBump(bump, restored.revision, highestRevision);
     const dataId = flags.dataId ?? newDataId();
     const backupId = backupIdOf(restored, flags);
     const timeline = { id: `restored-${backupId}`, bump, highestRevision };
     const members = isServer ? former.stillWanted(founding.members) : founding.members;
-    if (!members.some(({ id }) => id === founding.memberId)) throw new ReasonError(reason("removed_before", {}));
+    if (!members.some(({ id }) => id === founding.memberId))
+      throw new ReasonError(reason("removed_before", {}));
     const snapshotRecord = await withClosedStore(store, silentLogger, async (opened) => {
       const record = { ...restored, confState: keepMembers(opened, members) };
       former.passOnExclusions(opened, members);

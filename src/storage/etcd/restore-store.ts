@@ -5,10 +5,8 @@
 
 import type { Revision } from "../../base/brand.js";
 import { bytesToLatin1, utf8Text } from "../../base/bytes.js";
-import type { FormerMembers } from "../../core/member/former-members.js";
-import type { Pair } from "./bbolt/page.js";
-import { decodeMemberJson } from "./etcd-schema.js";
 import { usageLimitsKey } from "../../core/apply/usage-limits.js";
+import type { FormerMembers } from "../../core/member/former-members.js";
 import {
   confStateKey,
   decodeNumber,
@@ -29,7 +27,9 @@ import {
 } from "../../core/timelines/record.js";
 import { branch, newTimeline, reachedTimelines, unknownTimeline } from "../../core/timelines/timelines.js";
 import { StandbyState, UsageLimits } from "../../gen/quorate.js";
+import type { Pair } from "./bbolt/page.js";
 import type { FileBytes } from "./bbolt/reader.js";
+import { decodeMemberJson } from "./etcd-schema.js";
 import { fillStore, flushStore } from "./fill-store.js";
 import type { ImportChoices } from "./import-snapshot.js";
 import { positionOf } from "./snapshot-position.js";
@@ -82,7 +82,8 @@ function importFormer(bucket: string, { key, value }: Pair, former: FormerMember
 /** Takes the other members out of a restored store, and returns its new configuration. Flush the store afterwards. */
 export function keepMembers(store: RevisionStore, kept: readonly MemberRecord[]): ConfState {
   const keys = kept.map(({ id }) => idKey(memberPrefix, id));
-  for (const [key] of [...store.listState(memberPrefix)]) if (!keys.includes(key)) store.setState(key, undefined);
+  for (const [key] of [...store.listState(memberPrefix)])
+    if (!keys.includes(key)) store.setState(key, undefined);
   const confState = confStateOf(kept);
   store.setState(confStateKey, encodeConfState(confState));
   return confState;

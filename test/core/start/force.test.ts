@@ -1,6 +1,13 @@
-/** --force-new-cluster with the state auto. A wrong decision lets a copy write to its original cluster, or gives two clusters. */
+/** --force-new-cluster beside other members. A wrong decision lets a copy write to its original cluster, or gives two clusters. */
 import { expect, test } from "vitest";
-import { forceStep, isLeftWithDamage, type StoredPlace } from "../../../src/core/start/force.js";
+import {
+  type FlagUse,
+  type ForceHistory,
+  flagUseOf,
+  forceStep,
+  isLeftWithDamage,
+  type StoredPlace,
+} from "../../../src/core/start/force.js";
 import { clustersIn, type PeerReport } from "../../../src/core/start/waiting.js";
 import { member, processOf, silent, waiting } from "./heard.js";
 
@@ -65,4 +72,25 @@ test.each<[string, PeerReport[], boolean]>([
   ["another process has intact data", [damaged, waiting("c", { hasData: true })], false],
 ])("whether a member that has ignored the flag decides again when %s", (_name, others, decidesAgain) => {
   expect(isLeftWithDamage([member("a"), ...others], "a")).toBe(decidesAgain);
+});
+
+test.each<[string, Partial<ForceHistory>, FlagUse]>([
+  ["was just added", { earlierUse: "none" }, "fresh"],
+  ["has stayed at a member that is still alone", { hasMetOther: false }, "fresh"],
+  ["has stayed at one of three voters", {}, "forgotten"],
+  ["has stayed at one of two voters", { isInEveryQuorum: true }, "repeated"],
+  ["is in a newly written file", { isRewritten: true }, "repeated"],
+  [
+    "has never forced this member",
+    { earlierUse: "unused", isInEveryQuorum: true, isRewritten: true },
+    "forgotten",
+  ],
+])("a flag that %s", (_name, facts, use) => {
+  const stayed = {
+    earlierUse: "forced",
+    hasMetOther: true,
+    isInEveryQuorum: false,
+    isRewritten: false,
+  } as const;
+  expect(flagUseOf({ ...stayed, ...facts })).toBe(use);
 });

@@ -39,7 +39,12 @@ export class Accidents implements Record<Accident, () => Promise<void>> {
   }
 
   async wipeAll(): Promise<void> {
-    await this.wipe(this.site.hosts);
+    const { world, site } = this;
+    const isArchived = world.copies.in(world.backups).size > 0;
+    await this.wipe(site.hosts);
+    for (const host of isArchived ? site.hosts : [])
+      if ((await site.read(host)) !== undefined)
+        throw new Violation("no new cluster", `${host.label} serves an empty store beside its backups`);
   }
 
   /** Some or all of the lost volumes come back, in place of the present ones. */
@@ -108,6 +113,8 @@ export class Accidents implements Record<Accident, () => Promise<void>> {
     const twin = this.openTwin();
     for (const host of twin.hosts) host.mount();
     twin.start();
+    await this.world.pause(3);
+    await twin.beginEmpty();
   }
 
   async restoredTwin(): Promise<void> {
@@ -150,6 +157,8 @@ export class Accidents implements Record<Accident, () => Promise<void>> {
     first.mount();
     if (world.dice.chance(0.5)) await operator.changeMembers(["repair", first.name, "--wait=false"]);
     first.start();
+    await world.pause(3);
+    await first.beginEmpty();
     await world.pause(noticeSeconds);
     if (!(await operator.problemsAt(first)).some(({ text }) => text.includes("another cluster")))
       throw new Violation("advice", `${first.label} is a second cluster, and does not say so`);

@@ -31,6 +31,7 @@ export class Host implements Machine {
   mayBeRolledBack = false;
   protected member: Process | undefined;
   private processes = 0;
+  private waitsBesideBackups = false;
 
   constructor(
     protected readonly world: World,
@@ -90,6 +91,7 @@ export class Host implements Machine {
     world.trace.event(`${label} starts ${once.join(" ")}`);
     const { process, programs } = this.spawn({}, (line) => this.logged(line));
     this.member = process;
+    this.waitsBesideBackups = false;
     const urls = [
       `--listen-client-urls=${clientUrl}`,
       `--advertise-client-urls=${clientUrl}`,
@@ -104,6 +106,15 @@ export class Host implements Machine {
       await world.pause(restartSeconds);
       if (this.member === process) this.start();
     });
+  }
+
+  /** Follows the advice of a member that waits beside backups, for a new and empty cluster. */
+  async beginEmpty(): Promise<void> {
+    if (!this.waitsBesideBackups) return;
+    this.stop();
+    this.start(["--backup-dir="]);
+    await this.world.pause(3);
+    this.crash();
   }
 
   /** The member comes back at once, if it runs. */
@@ -161,6 +172,7 @@ export class Host implements Machine {
     const text = `${this.label} ${level}: ${msg} ${JSON.stringify(fields)}`;
     if (text.includes("has started on an old copy") && msg === "stopped serving" && !this.mayBeRolledBack)
       this.world.violated(new Violation("no false alarm", text));
+    if (fields.reason === "data_wiped") this.waitsBesideBackups = true;
     if (level === "fatal" || level === "panic") this.lastError = fields.stacktrace ?? fields.error;
     if (level === "info" || level === "warn") this.world.trace.detail(text);
     else this.world.trace.event(text);

@@ -181,7 +181,9 @@ export class Operator {
   }
 
   async take(step: Step, site: Site, host: Host, endpoints: string): Promise<void> {
-    if (step.kind === "command") await this.type(host, step.words, endpoints);
+    // Restores are an accident of their own.
+    if (step.kind === "command" && step.words[1] === "snapshot") await site.beginEmpty();
+    else if (step.kind === "command") await this.type(host, step.words, endpoints);
     else for (const named of site.hosts) if (step.names.includes(named.name)) this.restart(named, step.flag);
   }
 

@@ -45,7 +45,7 @@ export const plantedLifecycleBugs = {
     beginning(
       "core/start/next-step.ts",
       "asInitial",
-      "answers = answers.filter(({ directory }) => directory.clusterId === own.clusterId)",
+      "round = { ...round, answers: round.answers.filter((one) => one.directory?.clusterId === round.initial.clusterId) }",
     ),
   ],
   /** Empty initial members bootstrap, although later ones have the data. */
@@ -53,7 +53,7 @@ export const plantedLifecycleBugs = {
     beginning("member/start/survey.ts", "survey", "options = { ...options, serviceUrls: [] }"),
   ],
   /** After the loss of all volumes, the cluster comes up ready and empty beside its backups. */
-  "ignored-backups": [beginning("server/start/initial-state.ts", "earlierData", 'return ""')],
+  "ignored-backups": [beginning("server/start/initial-state.ts", "stateWithoutRestore", "return emptyState")],
   /** Damaged data count as none. */
   "deletes-damaged": [
     beginning(

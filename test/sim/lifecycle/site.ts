@@ -47,6 +47,10 @@ export class Site {
     for (const host of this.hosts) host.start();
   }
 
+  async beginEmpty(): Promise<void> {
+    await Promise.all(this.hosts.map((host) => host.beginEmpty()));
+  }
+
   stop(): void {
     for (const host of this.hosts) host.stop();
   }
