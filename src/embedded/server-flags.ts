@@ -211,7 +211,7 @@ export interface ServerFlags {
   readonly downgradeCheckTime?: string | undefined;
   /** Number of entries kept in memory for slow followers when the log is truncated. Default: 5000 */
   readonly snapshotCatchupEntries?: number | undefined;
-  /** Start a new one-member cluster from this member's data, to recover from a lost quorum. It acts once: a flag that stays does not remove the members that have joined since. A member at its stored peer URL exits instead if the others answer as a quorum, or with newer data. With the state auto, it ignores the flag if another one answers with intact data. Default: false */
+  /** Start a new one-member cluster from this member's data, to recover from a lost quorum. A flag that stays acts again only if no other member answers, and this is one of two voters or has a newly written --config-file. A member at its stored peer URL exits instead if the others answer as a quorum, or with newer data. With the state auto, it ignores the flag if another one answers with intact data. Default: false */
   readonly forceNewCluster?: boolean | undefined;
   /** Delete this member's data at start if they have one of these IDs, from `quorate why` or the log. Not in etcd. */
   readonly discardData?: string | readonly string[] | undefined;

@@ -72,9 +72,9 @@ function exclusion(
 
 /** `snapshot restore` makes a member of each one in its list. One that was removed before is wanted only if it was restored too. */
 function listedByRestore(member: MemberRecord, { members }: ManagedCluster): Wait {
-  const words = `${member.id.toString(16)} --endpoints=${endpointsOf(members)}`;
+  const [id, target] = [member.id.toString(16), endpointsOf(members)];
   return wait(
-    `it was listed in a restore, but an operator had removed it before; remove it again, or admit it: quorate member repair ${words}`,
+    `it was listed in a restore, but an operator had removed it before; remove it again, or admit it: quorate member repair ${id} --endpoints=${target}`,
   );
 }
 

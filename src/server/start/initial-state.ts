@@ -67,7 +67,7 @@ export function initialState(
   };
 }
 
-/** Looks for signs of a cluster that had data. A self-managed standby looks too, because it may be the primary, with a forgotten flag. */
+/** Looks for signs of a cluster that had data. With the state auto, it also does if the flags name a source, which may be outdated. */
 async function stateWithoutRestore(config: ServerConfig): Promise<InitialState> {
   const { backups } = config;
   const isManaged = config.bootstrap.state === "auto";

@@ -19,7 +19,13 @@ const initial = ["a", "b", "c"].map((name, at) => ({
 
 function change(type: ConfChangeType, nodeId: bigint, { url = "", isExcluded = false } = {}): Entry {
   const said = { peerUrls: [url], isLearner: false, name: "", isPromote: false, plan: undefined, isExcluded };
-  const data = encodeConfChange({ version: 1, id: 0n, type, nodeId, context: encodeChangeContext(nodeId, said) });
+  const data = encodeConfChange({
+    version: 1,
+    id: 0n,
+    type,
+    nodeId,
+    context: encodeChangeContext(nodeId, said),
+  });
   return { term: 2, index: 9, type: EntryType.ConfChange, data };
 }
 
@@ -49,5 +55,10 @@ test.each<[string, Entry[], string]>([
   const former = new FormerMembers();
   for (const member of initial) former.setState(idKey(memberPrefix, member.id), encodeMember(member));
   for (const entry of entries) former.apply(entry);
-  expect(former.stillWanted(initial).map(({ name }) => name).join()).toBe(wanted);
+  expect(
+    former
+      .stillWanted(initial)
+      .map(({ name }) => name)
+      .join(),
+  ).toBe(wanted);
 });
