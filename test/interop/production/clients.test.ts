@@ -214,9 +214,11 @@ longTest(
   "Patroni promotes PostgreSQL's replica when the primary is lost together with a member",
   async () => {
     const slowly = { interval: 1_000 };
-    const first = await startDatabase("first", cluster, app);
+    const etcd3 = { hosts: cluster.hosts, protocol: "https", cacert: app.ca, cert: app.cert, key: app.key };
+    const start = (name: string) => startDatabase(name, join(cluster.directory, ".."), etcd3);
+    const first = await start("first");
     await expect.poll(() => first.sql("select pg_is_in_recovery()"), slowly).toBe("f");
-    const second = await startDatabase("second", cluster, app);
+    const second = await start("second");
     await first.sql("create table orders as select 1 as id");
     await expect.poll(() => second.sql("select id from orders"), slowly).toBe("1");
     expect(await second.sql("select pg_is_in_recovery()")).toBe("t");

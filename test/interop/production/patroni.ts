@@ -1,10 +1,9 @@
-/** Patroni and Debian's PostgreSQL, with a certificate of `quorate setup`. */
+/** Patroni and Debian's PostgreSQL. */
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import { freePorts } from "../../support/network/ports.js";
 import { runToEnd, TestProcess } from "../../support/processes/child-process.js";
-import type { ClientFiles, SetupCluster } from "../../support/processes/setup-cluster.js";
 import { pythonInterpreter } from "../../support/tools/interop-clients.js";
 
 const releases = "/usr/lib/postgresql";
@@ -17,18 +16,14 @@ export interface Database {
   crash(): Promise<void>;
 }
 
-/** It runs until the test ends. */
-export async function startDatabase(
-  name: string,
-  cluster: SetupCluster,
-  { ca, cert, key }: ClientFiles,
-): Promise<Database> {
+/** It runs until the test ends, with its files below `directory`. `etcd3` is that section of Patroni's settings. */
+export async function startDatabase(name: string, directory: string, etcd3: object): Promise<Database> {
   const [port, apiPort] = await freePorts(2);
-  const folder = join(cluster.directory, "..", name);
+  const folder = join(directory, name);
   const addresses = (at: number) => ({ listen: `127.0.0.1:${at}`, connect_address: `127.0.0.1:${at}` });
   const settings = {
     ...{ scope: "shop", name, restapi: addresses(apiPort!), watchdog: { mode: "off" } },
-    etcd3: { hosts: cluster.hosts, protocol: "https", cacert: ca, cert, key },
+    etcd3,
     bootstrap: { dcs: { ttl: 30, loop_wait: 2, retry_timeout: 10 }, initdb: ["no-sync"] },
     postgresql: {
       ...addresses(port!),
