@@ -29,11 +29,13 @@ test("the winner of a split brain continues above the loser's revisions, and tel
   const next = (startRevision: bigint) => a.watch("x", { startRevision })[Symbol.asyncIterator]().next();
   const ofLoser = next(seen + 1n).catch((error: unknown) => error);
   const kept = (await a.kv.put("y", "kept")).header!.revision;
+  const watcher = a.watch("x", { startRevision: kept + 1n });
+  await watcher.ready();
+  const ofWinner = watcher[Symbol.asyncIterator]().next();
 
   first.link.resume();
   await b.standby.begin([first.url]);
   second.link.resume();
-  const ofWinner = next(kept + 1n);
   const { header } = await a.kv.put("x", "kept");
   expect(header!.revision).toBeGreaterThan(seen);
   expect(await ofLoser).toBeInstanceOf(WatchCanceledError);
