@@ -64,8 +64,8 @@ export function lostEnd(
     .sort((a, b) => b.index - a.index);
   if (furthest === undefined || furthest.index <= index) return undefined;
   const { path, backup, revision } = furthest;
-  const reached = revision > 0 ? ` up to revision ${revision}` : "";
-  return `the log from entry ${index + 1} to ${furthest.index} is missing, although ${path} shows that it was archived${reached} in ${backup}`;
+  const reached = revision > 0 ? `, at least up to revision ${revision}` : "";
+  return `the log from entry ${index + 1} to ${furthest.index} is missing, although ${path} shows that it was archived in ${backup}${reached}`;
 }
 
 async function endOfBackup(

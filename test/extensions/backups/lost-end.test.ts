@@ -93,7 +93,7 @@ test("a segment that is cut between two records is no end", async () => {
   await cluster.write(1);
   await cluster.backups.stop();
   await truncate(segment!, size);
-  await expect(cluster.find()).rejects.toThrow(/archived up to revision 4 .* --to-revision 3$/);
+  await expect(cluster.find()).rejects.toThrow(/at least up to revision 4.* --to-revision 3$/);
 });
 
 test("a lost newest backup is no end, although the one before it is whole", async () => {
