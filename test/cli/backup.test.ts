@@ -127,6 +127,23 @@ test("verify takes the later time of two savers of an idle cluster, whatever the
   expect(out, error).toContain(new Date(member.nowMs).toISOString());
 });
 
+test.each([0n, 2n])(
+  "verify ignores the time of a former saver whose clock was ahead (next saver: %s)",
+  async (id) => {
+    await member.snapshot();
+    member.archiver.record(await member.hashKeys());
+    member.nowMs = Date.now() + 86_400_000;
+    await member.rest();
+    member.nowMs = Date.now() - 60_000;
+    await member.restart();
+    member.memberId = id;
+    await continueLog();
+    await member.rest();
+    const { out, error } = await backup("verify", directory.path, "-w", "json");
+    expect(out, error).toContain(new Date(member.nowMs).toISOString());
+  },
+);
+
 test("verify fails for old backups, but not for an idle cluster", async () => {
   member.archiver.record(await member.hashKeys());
   put();
@@ -143,7 +160,7 @@ test("verify fails for old backups, but not for an idle cluster", async () => {
   expect(await verifyAfter(61)).toMatchObject(outcome(1, "pass --max-age 0"));
   expect(await verifyAfter(61, "--max-age", "0")).toMatchObject({ exitCode: 0 });
   expect(await verifyAfter(-0.5, "--max-age=5m")).toMatchObject({ exitCode: 0 });
-  expect(await verifyAfter(-2)).toMatchObject(outcome(1, "in the future"));
+  expect(await verifyAfter(-25 * 60)).toMatchObject(outcome(1, "in the future"));
 });
 
 test.each<[string, () => Promise<unknown>, RegExp]>([

@@ -71,7 +71,7 @@ export class ReplayedBackup implements AsyncDisposable {
     resources.defer(() => store.close());
     const snapshotRecord = await restoreStore(file, store, [scratchMember]);
     const state = await offlineState(store, nodeClock);
-    const replay = new Replay(state, snapshotRecord, Number.POSITIVE_INFINITY);
+    const replay = new Replay(state, snapshotRecord, Number.POSITIVE_INFINITY, nodeClock.nowMs());
     const chain = new LogChain(position.applied, backups, archive);
     return new ReplayedBackup({ store, mvcc: state.mvcc, replay, chain, resources: resources.move() });
   }

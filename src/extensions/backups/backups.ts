@@ -29,7 +29,7 @@ import { type BackupProblem, problemOf } from "./problem.js";
 import { saveSnapshot } from "./save-snapshot.js";
 import { hasSnapshot, type Identity } from "./series.js";
 import { SnapshotAttempts } from "./snapshot-attempts.js";
-import { isDatedAhead, nameResolutionMs } from "./storage/backup-files.js";
+import { nameResolutionMs, newestTime } from "./storage/backup-files.js";
 
 /** The interval between two polls of the other members. Another member takes over if the saver is silent at a poll, and again `answerMsMax` later. */
 const lookMs = 5_000;
@@ -372,6 +372,6 @@ export class Backups implements MemberBackups {
 
 /** 0 is no time. */
 function secondsSinceNewest(times: readonly EpochMs[], nowMs: EpochMs): number | undefined {
-  const newestMs = Math.max(0, ...times.filter((timeMs) => !isDatedAhead(timeMs, nowMs)));
+  const newestMs = newestTime(times, nowMs);
   return newestMs === 0 ? undefined : Math.max(0, Math.floor((nowMs - newestMs) / 1_000));
 }

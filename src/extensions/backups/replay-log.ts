@@ -24,6 +24,7 @@ import { StandbyState } from "../../gen/quorate.js";
 import { restoreState } from "../../member/start/restore-state.js";
 import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
 import type { RestoreTarget } from "./candidates.js";
+import { newestTime } from "./storage/backup-files.js";
 import type { Batch } from "./storage/segment-format.js";
 
 interface ReplayOptions {
@@ -72,6 +73,7 @@ export async function replayLog(
     state,
     snapshotRecord,
     until.kind === "revision" ? until.revision : Number.POSITIVE_INFINITY,
+    clock.nowMs(),
     former,
   );
   let verified: HashResult | undefined;
@@ -125,6 +127,7 @@ export class Replay {
     private readonly state: ReplicatedState,
     private readonly snapshotRecord: SnapshotRecord,
     private readonly last: Revision,
+    private readonly nowMs: EpochMs,
     private readonly former?: FormerMembers,
   ) {
     this.verified = state.mvcc.revision;
@@ -142,8 +145,9 @@ export class Replay {
       this.lastIndex = entry.index;
       this.timeMs = timeMs;
     }
-    // Each saver of an idle cluster has a segment after the last entry, and the former one's may come last.
-    this.timeMs = entries.length > 0 ? timeMs : Math.max(timeMs, this.timeMs ?? 0);
+    // Each saver of an idle cluster has a segment after the last entry. The former one's may come last, and its clock may have been ahead.
+    const times = entries.length > 0 ? [timeMs] : [timeMs, this.timeMs ?? 0];
+    this.timeMs = newestTime(times, this.nowMs) || timeMs;
     const reached = this.state.mvcc.revision;
     if (revision !== undefined && revision !== reached)
       throw new CannotFollow(

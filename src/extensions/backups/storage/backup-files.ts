@@ -51,6 +51,11 @@ export function isDatedAhead(savedMs: EpochMs, nowMs: EpochMs): boolean {
   return savedMs > nowMs + clocksDifferMsMax;
 }
 
+/** The latest of the times that are not dated ahead; 0 if there is none. */
+export function newestTime(times: readonly EpochMs[], nowMs: EpochMs): EpochMs {
+  return Math.max(0, ...times.filter((timeMs) => !isDatedAhead(timeMs, nowMs)));
+}
+
 /** The time is rounded up, so that everything in the snapshot is older. */
 export function backupName(member: string, savedMs: EpochMs, series?: string): string {
   const stamp = new Date(Math.ceil(savedMs / nameResolutionMs) * nameResolutionMs).toISOString().slice(0, 19);
