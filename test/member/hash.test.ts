@@ -66,6 +66,22 @@ test("equal stores have the same hash, also while only one of them has freed the
   expect(await one.hashes.store()).not.toBe(await other.hashes.store());
 });
 
+test.each([false, true])(
+  "the hash for backups leaves out an empty record (no key is left: %s)",
+  async (isEmptied) => {
+    const [live, restored] = [memberWithKeys("1"), memberWithKeys("1")];
+    live.mvcc.copy({ main: 3, sub: 0, tombstone: false, keyValue: new Uint8Array() });
+    for (const { mvcc } of [live, restored]) {
+      mvcc.raise(3);
+      mvcc.put(put("k", "2"));
+      mvcc.compact(4);
+      if (isEmptied) mvcc.deleteRange(del("k"));
+    }
+    expect(await live.hashes.keysAt(0)).not.toEqual(await restored.hashes.keysAt(0));
+    expect(await live.hashes.restoredKeys()).toEqual(await restored.hashes.keysAt(0));
+  },
+);
+
 test("a hash of a store with many leases gives other requests a turn after each thousand", async () => {
   const member = memberWithKeys("1");
   const leases = 10 * limits.sliceKeysMax;

@@ -9,7 +9,7 @@
  * members drop that one.
  */
 import type { Revision } from "../../base/brand.js";
-import { allKeys } from "../../base/collections/key-interval.js";
+import { allKeys, clientKeys } from "../../base/collections/key-interval.js";
 import { storeError } from "../../base/etcd/errors.js";
 import { type HashResult, RevisionHash } from "./compaction-hash.js";
 import type { RevisionRecord } from "./contract.js";
@@ -22,6 +22,9 @@ export interface HashSource {
   readonly compactedRevision: Revision;
 }
 
+/** "restored": without the empty records that only carry a revision. A restore drops them (storage/etcd/import-snapshot.ts). */
+export type HashScope = "stored" | "restored";
+
 export class HashKv {
   private readonly hash = new RevisionHash();
   private readonly compactRevision: Revision;
@@ -31,9 +34,10 @@ export class HashKv {
   constructor(
     private readonly source: HashSource,
     private readonly hashRevision: Revision,
+    private readonly scope: HashScope,
   ) {
     this.compactRevision = source.compactedRevision;
-    this.isEmpty = source.index.count(allKeys, hashRevision) === 0;
+    this.isEmpty = source.index.count(scope === "stored" ? allKeys : clientKeys, hashRevision) === 0;
   }
 
   /**
@@ -54,6 +58,7 @@ export class HashKv {
   }
 
   private includes(record: RevisionRecord): boolean {
+    if (this.scope === "restored" && record.keyValue.length === 0) return false;
     if (record.main > this.compactRevision) return true;
     if (record.tombstone && record.main === this.compactRevision) return false;
     if (this.isEmpty) return this.source.index.keeps(record, this.compactRevision);

@@ -21,7 +21,7 @@ import { CompactionHashes } from "./compaction-hash.js";
 import type { LeaseBook, RevisionLog, RevisionRecord, RevisionSlice } from "./contract.js";
 import { fetchOne, missingForPut, noPreviousWatches } from "./fetch-values.js";
 import { checkReadable, type Gap, Gaps } from "./gaps.js";
-import { HashKv } from "./hash-kv.js";
+import { HashKv, type HashScope } from "./hash-kv.js";
 import { IndexedKeys } from "./key-index/indexed-keys.js";
 import { KeyIndex } from "./key-index/key-index.js";
 import { LeasedKeys } from "./key-index/leased-keys.js";
@@ -346,9 +346,9 @@ export class MvccStore {
    * Opens a hash of all revisions up to `revision` (0: the current one). The caller feeds it the records of
    * the log. Errors: Compacted (`revision` is below the compacted revision), FutureRev.
    */
-  openHash(revision: Revision): HashKv {
+  openHash(revision: Revision, scope: HashScope = "stored"): HashKv {
     if (revision > 0) checkReadable(this, revision);
-    return new HashKv(this, revision === 0 ? this.currentRevision : revision);
+    return new HashKv(this, revision === 0 ? this.currentRevision : revision, scope);
   }
 
   private revisionsOf({ revision }: RangeRequest): RangeRevisions {

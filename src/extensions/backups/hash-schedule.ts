@@ -6,7 +6,7 @@ import type { Clock } from "../../core/ports/clock.js";
 import type { ArchivedLog, LogArchiver } from "./log-archiver.js";
 
 export interface HashScheduleDeps {
-  /** Hashes the keys at the current revision. Errors: Unavailable while the store is being replaced, DamageError. */
+  /** Hashes the keys at the current revision, as a restore has them. Errors: Unavailable while the store is being replaced, DamageError. */
   readonly hashKeys: () => Promise<HashResult>;
   readonly log: Pick<ArchivedLog, "revision">;
   readonly clock: Pick<Clock, "monotonicMs">;

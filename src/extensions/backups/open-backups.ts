@@ -31,7 +31,7 @@ export function openBackups(
   return new Backups(options, {
     ...{ clock, logger, upkeep, cluster, peers, role, stalledMs, archive, log, timers, random, replacement },
     writer: writerOf(archive, { clock, logger }),
-    hashKeys: () => member.hashes.keysAt(0),
+    hashKeys: () => member.hashes.restoredKeys(),
     nextStep: member.keeper.store.nextStep,
     dataId: knownPeers.dataId,
     nameTimeline: () => timelines.tryToName(),

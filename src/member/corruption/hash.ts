@@ -10,6 +10,7 @@ import { isStoreError, storeError } from "../../base/etcd/errors.js";
 import { otherMember } from "../../core/auth/caller.js";
 import { finishedCompactionKey } from "../../core/member/replicated-state.js";
 import type { HashResult } from "../../core/mvcc/compaction-hash.js";
+import type { HashScope } from "../../core/mvcc/hash-kv.js";
 import type { PeerHash, PeerHashRequest } from "../../core/ports/peer-rpcs.js";
 import type { PartContext } from "../context.js";
 import type { Asker } from "../contract.js";
@@ -41,11 +42,16 @@ export class Hashes {
     return compactionHashes.at(revision) ?? (await this.keysNow(revision, asker));
   }
 
-  /** The same without the hashes of compactions: from what the store has now. */
-  private keysNow(revision: Revision, asker: Asker): Promise<HashResult> {
+  /** The hash that the keys have after a restore of the current revision. Errors: Unavailable while the store is being replaced. */
+  restoredKeys(): Promise<HashResult> {
+    return this.keysNow(0, patientAsker, "restored");
+  }
+
+  /** Works like `keysAt`, without the hashes of compactions: from what the store has now. */
+  private keysNow(revision: Revision, asker: Asker, scope: HashScope = "stored"): Promise<HashResult> {
     return this.serialized(asker, async (isWanted) => {
       while (true) {
-        const result = await tryHashKv(revision, this.deps, isWanted);
+        const result = await tryHashKv(revision, scope, this.deps, isWanted);
         if (result !== undefined) return result;
       }
     });
@@ -107,7 +113,7 @@ async function hashStore(
 ): Promise<number> {
   while (true) {
     const records = deps.keeper.store.allState();
-    const keys = await tryHashKv(0, deps, isWanted);
+    const keys = await tryHashKv(0, "stored", deps, isWanted);
     if (keys === undefined) continue;
     let { hash } = keys;
     const { nextStep } = deps.keeper.store;
@@ -132,6 +138,7 @@ async function hashStore(
  */
 async function tryHashKv(
   revision: Revision,
+  scope: HashScope,
   { core, keeper }: PartContext<"core"> & { readonly keeper: StoreKeeper },
   isWanted: () => boolean,
 ): Promise<HashResult | undefined> {
@@ -145,7 +152,7 @@ async function tryHashKv(
   const { compactedRevision } = mvcc;
   await keeper.flushTo(core.applied);
   if (mvcc.compactedRevision !== compactedRevision) return undefined;
-  const hash = mvcc.openHash(at);
+  const hash = mvcc.openHash(at, scope);
   for await (const slice of keeper.store.heads()) {
     if (mvcc.compactedRevision !== compactedRevision) return undefined;
     if (!isWanted()) throw storeError("Canceled");

@@ -18,7 +18,7 @@ export function snapshotHash(file: FileBytes, revision: Revision): HashResult {
     throw new SnapshotError("mvcc: required revision has been compacted");
   }
   if (revision > newest) throw new SnapshotError("mvcc: required revision is a future revision");
-  const hash = new HashKv(source, revision === 0 ? newest : revision);
+  const hash = new HashKv(source, revision === 0 ? newest : revision, "stored");
   for (const { name, pairs } of DatabaseReader.open(file).buckets()) {
     if (name !== "key") continue;
     for (const pair of pairs) hash.feed([revisionOf(pair)]);
