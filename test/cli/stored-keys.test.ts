@@ -1,6 +1,6 @@
 /** If these fail, an export from backups has other keys than the cluster had, or leaves decrypted data in the temporary directory. */
 import "../support/vitest/own-modules.js";
-import { readdir, readFile, stat, truncate } from "node:fs/promises";
+import { readdir, rm, readFile, stat, truncate } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
@@ -133,6 +133,9 @@ test("backups give the state at a time, at a revision, or at their end", async (
   expect(logged).not.toContain("the log ends early");
   const segment = join(directory, (await readdir(directory)).find((name) => name.endsWith(".log"))!);
   await truncate(segment, (await stat(segment)).size - 1);
+  await expect(read(directory)).rejects.toThrow(/--to-revision 7$/);
+  // A crash cuts only a record that no marker has counted.
+  await rm(join(directory, (await readdir(directory)).find((name) => name.startsWith("00-end"))!));
   expect(await read(directory)).toEqual([7]);
   expect(logged).toContain("the log ends early");
 });
