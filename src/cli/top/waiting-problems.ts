@@ -1,4 +1,4 @@
-/** The problems reported by processes that are not members yet (--initial-cluster-state=auto). */
+/** The problems reported by processes that are not members yet. */
 import { readWaiting } from "../../client/connection/status-details.js";
 import type { Problem } from "../../diagnosis/cluster-view.js";
 import { RpcStatus } from "../../http2/rpc.js";
