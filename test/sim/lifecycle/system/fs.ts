@@ -36,5 +36,5 @@ export function fsModules(calls: FileCalls, process: Process) {
       .map((name) => [name, (promises[`f${name}`] ?? promises[name]!).bind(undefined, fd)]);
     return { fd, ...Object.fromEntries(methods), [Symbol.asyncDispose]: () => promises.close!(fd) };
   };
-  return { fs, "fs/promises": { ...promises, open } };
+  return { fs, "fs/promises": { ...promises, constants, open } };
 }
