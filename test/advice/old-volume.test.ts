@@ -166,3 +166,36 @@ test("a leader's heartbeat starts the repair of a member of which nobody has a w
   await m1.serves("last");
   expect(m1.log).toContain("has started on an old copy of its volume");
 });
+
+longTest(
+  "an only voter on an old volume stops for a member that it does not list, and is forced as printed",
+  async () => {
+    const { all, bootstrap, path } = await planMembers("auto", 1);
+    const [m0, m1] = all;
+    await bootstrap(synced);
+    await m0.stop();
+    await cp(m0.dataDir, path("copy"), { recursive: true });
+    await Promise.all([m0.start(synced), m1.start(synced)]);
+    await m0.put("acknowledged");
+    await m0.type(`member add m1 --peer-urls=${m1.peerUrl} --learner --auto-promote`);
+    await m1.serves("acknowledged");
+    const index = await lastIndexOf(m0);
+    await expect.poll(() => watermarkOf(m0, m1)).toBeGreaterThanOrEqual(index);
+    await Promise.all([m0.wipe(), m1.stop()]);
+    await rename(path("copy"), m0.dataDir);
+    // The second start takes it to a term that m1 has never seen.
+    for (const value of ["first", "diverged"]) {
+      await m0.start(synced);
+      await m0.put(value);
+    }
+    await m1.start(synced);
+    const command = await commandAfter(m0.why, "To continue with the data of m0 instead");
+    await m1.stop();
+    await type(command);
+    await m0.serves("diverged");
+    // A forced cluster believes none of the old members.
+    await m1.start(synced);
+    await expect.poll(m0.why).toContain("calls it as a member of another cluster");
+    await m0.put("forced");
+  },
+);
