@@ -230,8 +230,8 @@ export interface Cluster {
   surveyLinks(): Promise<readonly LinkedMember<MemberId>[]>;
   /** Errors: BadLeaderTransferee, NotLeader, Timeout. */
   moveLeader(target: MemberId, caller: Caller): Promise<void>;
-  /** Later requests are served in `term` or above. Only for a read-only cluster: its leader, which is not asked, renews no leases. */
-  raiseTerm(term: Term): void;
+  /** Afterwards, requests are served in `term` or above. This member asks for the leadership first, so that writes hardly pause. */
+  raiseTerm(term: Term): Promise<void>;
 }
 
 /** Tells whether this member is degraded, and who could serve in its place. The properties are plain fields: read them for each call. */

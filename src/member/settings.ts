@@ -21,6 +21,8 @@ export interface AssembleOptions {
   readonly learnersMax: number;
   /** Remove all other members at the start (--force-new-cluster). */
   readonly forceNewCluster: boolean;
+  /** True if the flag has forced this cluster before, and has stayed since. */
+  readonly isForceRepeated?: boolean;
   /** The URLs that replace this member's stored peer URLs with `forceNewCluster`. */
   readonly forcedPeerUrls?: readonly string[] | undefined;
   /** Refuse changes of the members that endanger the quorum (--strict-reconfig-check). */

@@ -10,6 +10,7 @@ import type { PeerLinks } from "../net/peer/peer-links.js";
 import type { RevisionStoreDeps } from "../storage/leveldb/store-deps.js";
 import { type KnownCluster, membersInStore, withAdvice } from "./data-dir/damage-advice.js";
 import { writesSaver } from "./data-dir/diverged-writes-file.js";
+import { earlierUseOfForce } from "./data-dir/force-note.js";
 import { checkLearners, checkSameMember, checkVersion } from "./data-dir/founding.js";
 import { LineageFile } from "./data-dir/lineage-file.js";
 import { compactionRest, openHeadroom, openStorage } from "./data-dir/open-storage.js";
@@ -74,7 +75,8 @@ export async function openMember(
     { ...deps, applyObserver: observer },
   );
   const selfManaged = selfManagedPort(config, deps);
-  const options = { ...config.member, forceNewCluster, forcedPeerUrls };
+  const isForceRepeated = forceNewCluster && earlierUseOfForce(config) === "forced";
+  const options = { ...config.member, forceNewCluster, isForceRepeated, forcedPeerUrls };
   const member = await assembleMember(options, { ...ports, selfManaged }).catch((error: unknown) => {
     throw withAdvice(error, { members: membersInStore(storage.store), own: undefined });
   });

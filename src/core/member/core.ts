@@ -112,7 +112,7 @@ export class MemberCore {
 
   /**
    * Applied entries above `after`, up to `last` and about `bytesMax`, but at least one. Undefined if the log no longer has
-   * them.
+   * them, or if their effect elsewhere is unknown (portable-entries.ts).
    */
   appliedEntries(after: Index, last: Index, bytesMax: number): readonly Entry[] | undefined {
     const { log } = this.deps;
@@ -236,6 +236,7 @@ export class MemberCore {
         raft.campaign();
         return;
       case "raiseTerm":
+        this.leases.handOver();
         raft.raiseTerm(event.term);
         return;
       case "transferLeadership":

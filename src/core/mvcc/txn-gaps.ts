@@ -6,7 +6,7 @@
  * So the member that proposes a transaction replaces each such revision by one that has the right effect everywhere. With a gap between 7
  * and 1000, `mod < 9` becomes `mod < 1000`, `mod > 9` becomes `mod > 7`, `mod != 9` becomes `mod != -1`, and a read at 9 one at -2.
  *
- * A member of etcd replaces nothing. Beside one, all members therefore ignore the gaps of a logged transaction. Standbys and restores do
+ * A member of etcd replaces nothing. Beside one, all members therefore ignore the gaps of a logged transaction. Restores and other clusters do
  * not know the members, so they get such an entry with its revisions replaced, and there a read at 9 becomes one at 7.
  */
 import type { Revision } from "../../base/brand.js";

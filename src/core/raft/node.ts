@@ -71,11 +71,12 @@ export class RaftNode {
     startElection(this.state);
   }
 
-  /** Moves a cluster that is below `term` beyond it, by an election that does not wait for the leader's lease. */
+  /** Moves a cluster that is below `term` beyond it. A leader is elected again at once; any other member causes an ordinary election. */
   raiseTerm(term: Term): void {
+    const { role } = this.state;
     if (this.state.term >= term) return;
     becomeFollower(this.state, term, noMember);
-    startElection(this.state, "transfer");
+    if (role === "leader") startElection(this.state, "transfer");
   }
 
   /**

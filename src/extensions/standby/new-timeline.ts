@@ -33,7 +33,7 @@ export async function promoteWithGap(
 ): Promise<void> {
   const firstRevision = BigInt(firstUnusedRevision(known, clock.nowMs()));
   const value = { history, firstRevision, isPractice: false };
-  member.cluster.raiseTerm(firstUnusedTerm(clock.nowMs()));
+  await member.cluster.raiseTerm(firstUnusedTerm(clock.nowMs()));
   await writeRoleStep(member, { $case: "promotion", value }, caller);
 }
 
@@ -51,7 +51,7 @@ export async function promoteByForce(
   const isRecorded = (): boolean => member.access.standby.timelines.some(({ id }) => id === history);
   const firstRevision = BigInt(firstUnusedRevision(known, clock.nowMs()));
   const value = { history, firstRevision, divergedRevision: BigInt(Number.MAX_SAFE_INTEGER) };
-  if (!member.access.standby.isReadOnly) await startTimeline(member, value, caller);
+  if (!member.access.standby.isReadOnly) await startTimeline(deps, value, caller);
   // The fence may have demoted it just before that entry.
   if (!isRecorded() && member.access.standby.isDemoted) await promoteWithGap(deps, history, known, caller);
   if (!isRecorded())
@@ -74,13 +74,18 @@ export async function continueAbove(deps: TimelineDeps, revision: Revision, call
   const firstRevision = BigInt(firstUnusedRevision({ revision, ageMs: 0 }, clock.nowMs()));
   const history = unpromotedId(randomId(random));
   const value = { history, firstRevision, divergedRevision: BigInt(revision) };
-  await startTimeline(member, value, caller);
+  await startTimeline(deps, value, caller);
   logger.warn("extras/standby", "started a new timeline above the diverged writes of the other cluster", {
     "diverged-revision": revision,
     revision: member.header().revision,
   });
 }
 
-function startTimeline(member: Member, value: TimelineStarted, caller: Caller): Promise<void> {
-  return writeSite(member, { $case: "timelineStarted", value }, caller);
+async function startTimeline(
+  { member, clock }: TimelineDeps,
+  value: TimelineStarted,
+  caller: Caller,
+): Promise<void> {
+  await member.cluster.raiseTerm(firstUnusedTerm(clock.nowMs()));
+  await writeSite(member, { $case: "timelineStarted", value }, caller);
 }

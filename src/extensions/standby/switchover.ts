@@ -61,7 +61,7 @@ export class Switchover {
       this.checkLag(status);
       // Clients compare the terms of one cluster id (core/timelines/first-revision.ts).
       if (status.header?.clusterId === member.clusterId) {
-        member.cluster.raiseTerm(Number(status.header.raftTerm));
+        await member.cluster.raiseTerm(Number(status.header.raftTerm));
         await member.requests.linearize(caller);
       }
       const successors = clientUrlsOf(member);

@@ -97,8 +97,15 @@ export class ClusterControl implements Cluster {
     return [{ id: memberId, brokenLinks: this.unusableLinks() }, ...others];
   }
 
-  raiseTerm(term: Term): void {
-    this.deps.driver.push({ type: "raiseTerm", term });
+  async raiseTerm(term: Term): Promise<void> {
+    const { core, driver, leaders, clock } = this.deps;
+    const { memberId, electionTicks, heartbeatMs } = this.options;
+    if (core.raft.state.term >= term) return;
+    if (this.leader !== memberId) {
+      driver.push({ type: "transferLeadership", target: memberId });
+      await leaders.until((leader) => leader === memberId, { limitMs: electionTicks * heartbeatMs, clock });
+    }
+    driver.push({ type: "raiseTerm", term });
   }
 
   async moveLeader(target: MemberId, caller: Caller): Promise<void> {

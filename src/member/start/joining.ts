@@ -10,7 +10,7 @@ export class JoinProgress {
   private hasJoined = false;
 
   constructor(
-    private readonly core: Pick<MemberCore, "applied" | "state">,
+    private readonly core: Pick<MemberCore, "applied" | "appliedTermAt" | "state">,
     private readonly knownPeers: Pick<KnownPeers, "backupId" | "refusal">,
   ) {}
 
@@ -18,11 +18,10 @@ export class JoinProgress {
   get waitReason(): string | undefined {
     if (this.hasJoined) return undefined;
     const { core, knownPeers } = this;
-    // The log of a restored member begins after the entries of the initial members, one for each.
-    const initialCount = core.state.membership.members().length;
-    if (core.applied > initialCount) this.hasJoined = true;
+    // The log of a restored member begins after the entries of the initial members, which have the first term.
+    if ((core.appliedTermAt(core.applied) ?? 0) > 1) this.hasJoined = true;
     const { backupId, refusal } = knownPeers;
-    if (this.hasJoined || initialCount < 2) return undefined;
+    if (this.hasJoined || core.state.membership.members().length < 2) return undefined;
     if (refusal !== undefined) return `the other members refuse its data: ${refusal}`;
     return backupId
       ? "it was restored from a backup, and has not met a majority of the members yet"

@@ -27,7 +27,7 @@ async function compactLog(log: DurableLog, snapshotRecord: SnapshotRecord): Prom
 
 /** Loads the keys while the log may still be opening, and reconciles the two. On failure, the log and the store are closed again. */
 export async function loadState(
-  { forceNewCluster, forcedPeerUrls: peerUrls }: AssembleOptions,
+  { forceNewCluster, isForceRepeated: isRepeated, forcedPeerUrls: peerUrls }: AssembleOptions,
   ports: MemberPorts,
   rebuild: (store: RevisionStore) => Promise<ReplicatedState>,
 ): Promise<LoadedState> {
@@ -54,7 +54,14 @@ export async function loadState(
       const revision = Math.max(state.mvcc.revision, Number(timelines.at(-1)?.usedRevision ?? 0n));
       const nowMs = ports.clock.nowMs();
       const timeline = { hasId: timelines.length > 0, nextId, parentId, revision, nowMs, isReadOnly };
-      const lone = loneLog(memoryLog, { ...opened.identity, applied, confState, timeline, peerUrls });
+      const lone = loneLog(memoryLog, {
+        ...opened.identity,
+        applied,
+        confState,
+        timeline,
+        peerUrls,
+        isRepeated,
+      });
       opened.knownPeers.noteForced(nextId);
       // After a crash, a forced log without its forced id would look diverged to the old members, and they would not join.
       await opened.lineageSaved();

@@ -44,6 +44,8 @@ interface LoneLogOptions {
   };
   /** They replace the member's stored ones. Undefined keeps those, as etcd does. */
   readonly peerUrls?: readonly string[] | undefined;
+  /** True if the flag has stayed since the last force. At an only member, that is an ordinary restart. */
+  readonly isRepeated?: boolean | undefined;
 }
 
 type Entries = Pick<MemoryLog, "entry" | "lastIndex">;
@@ -57,7 +59,7 @@ export function canBeAlone(log: Entries, options: Omit<LoneLogOptions, "timeline
 /** Errors: ReasonError unless the member `canBeAlone`. */
 export function loneLog(
   log: MemoryLog,
-  { memberId, applied, confState, timeline, peerUrls }: LoneLogOptions,
+  { memberId, applied, confState, timeline, peerUrls, isRepeated }: LoneLogOptions,
 ): LogAppend & { readonly hardState: HardState } {
   const { hardState } = log.initialState();
   const { term } = hardState;
@@ -80,6 +82,8 @@ export function loneLog(
     const update = { ...promotion, peerUrls, isPromote: false };
     change(ConfChangeType.UpdateNode, memberId, encodeChangeContext(memberId, update));
   }
+  if (isRepeated && ids.length === 1)
+    return { entries, hardState: { ...hardState, commit: last + entries.length } };
   for (const data of timelineEntries(log, { applied, timeline })) add(EntryType.Normal, data);
   const nextTerm = Math.max(term + 1, firstUnusedTerm(timeline.nowMs));
   return { entries, hardState: { term: nextTerm, vote: 0n, commit: last + entries.length } };

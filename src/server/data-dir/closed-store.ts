@@ -6,17 +6,17 @@ import { type Logger, silentLogger } from "../../base/logger.js";
 import { leaseMetrics } from "../../core/lease/lease-metrics.js";
 import { LeaseTable } from "../../core/lease/lease-table.js";
 import { ampleRoom } from "../../core/ports/disk-headroom.js";
-import type { RevisionStore } from "../../core/ports/revision-store.js";
 import { processLoop } from "../../loop/process-loop.js";
 import { restoreKeys } from "../../member/start/restore-state.js";
 import { openRevisionStore } from "../../storage/leveldb/open-revision-store.js";
+import type { LevelRevisionStore } from "../../storage/leveldb/revision-store.js";
 import { silentStoreObserver } from "../../storage/leveldb/store-observer.js";
 import { tryNativeCrc32c } from "../native-crc32c.js";
 import { nodeClock } from "../process/node-clock.js";
 import { memoryOfProcess } from "../process/process-memory.js";
 
 /** Creates the store if there is none. Errors as `openRevisionStore`. */
-export function openClosedStore(directory: string, logger: Logger): Promise<RevisionStore> {
+export function openClosedStore(directory: string, logger: Logger): Promise<LevelRevisionStore> {
   tryNativeCrc32c();
   const memory = memoryOfProcess();
   return openRevisionStore(
@@ -37,7 +37,7 @@ export function openClosedStore(directory: string, logger: Logger): Promise<Revi
 export async function withClosedStore<Result>(
   directory: string,
   logger: Logger,
-  use: (store: RevisionStore) => Promise<Result>,
+  use: (store: LevelRevisionStore) => Promise<Result>,
 ): Promise<Result> {
   const store = await openClosedStore(directory, logger);
   try {

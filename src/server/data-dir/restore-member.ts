@@ -96,6 +96,7 @@ export async function restoreMember(
       former.passOnExclusions(opened, members);
       if (isServer) former.passOnSize(opened, founding.members);
       await startTimeline(opened, record, timeline);
+      if (bump === undefined) await opened.content.markRestored();
       return record;
     });
     writeLineage(unfinished, { dataId, backupId, replayedIndex, inLog: true, known: {} });

@@ -20,7 +20,7 @@ import type {
   StoreOperation,
 } from "./level/ordered-store.js";
 import { loadContent } from "./load-content.js";
-import { encodeMark, type StoreMark } from "./mark.js";
+import { encodeMark, restoredFormatVersion, type StoreMark } from "./mark.js";
 import type { StateChanges } from "./pending/pending-units.js";
 import { encodeState, StateTable } from "./state-table.js";
 import type { RevisionStoreDeps } from "./store-deps.js";
@@ -189,6 +189,11 @@ export class DurableContent {
     this.isCommitting = false;
     this.bytesSinceMeasured += prepared.bytes;
     if (this.bytesSinceMeasured > remeasureBytes(this.memory)) await this.measure();
+  }
+
+  /** Makes earlier releases refuse this store until its next batch. Call it after the last flush. */
+  async markRestored(): Promise<void> {
+    await this.ordered.batch([{ key: markKey, value: encodeMark(this.newest, restoredFormatVersion) }]);
   }
 
   private async writeLargeBlocks(splices: readonly BlockSplice[]): Promise<ReadonlyMap<Block, PlacedBlock>> {

@@ -115,13 +115,15 @@ export interface StoreMark {
 }
 
 const formatVersion = 1;
+/** The same layout, which earlier releases refuse. It marks a restored store whose timeline they would not begin, until its next batch. */
+export const restoredFormatVersion = 2;
 const markBytes = 56;
 
 /** Big endian: crc32c of the rest, format version, applied index, applied term, batches, summary. */
-export function encodeMark(mark: StoreMark): Uint8Array {
+export function encodeMark(mark: StoreMark, version = formatVersion): Uint8Array {
   const bytes = allocateBytes(markBytes);
   const view = viewOf(bytes);
-  view.setUint32(4, formatVersion);
+  view.setUint32(4, version);
   writeUint64(view, 8, mark.applied.index);
   writeUint64(view, 16, mark.applied.term);
   writeUint64(view, 24, mark.batches);
@@ -136,7 +138,8 @@ export function decodeMark(bytes: Uint8Array): StoreMark | string {
   const view = viewOf(bytes);
   if (crc32c(bytes, 0, 4) !== view.getUint32(0)) return "fails its checksum";
   const version = view.getUint32(4);
-  if (version !== formatVersion || bytes.length !== markBytes) throw unknownFormat("the mark", version);
+  const isKnown = version === formatVersion || version === restoredFormatVersion;
+  if (!isKnown || bytes.length !== markBytes) throw unknownFormat("the mark", version);
   return {
     applied: { index: readUint64(view, 8), term: readUint64(view, 16) },
     batches: readUint64(view, 24),

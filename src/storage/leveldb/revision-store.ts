@@ -79,7 +79,7 @@ export class LevelRevisionStore implements RevisionStore {
   private readonly replaced: ReplacedPairs;
 
   private constructor(
-    private readonly content: DurableContent,
+    readonly content: DurableContent,
     newest: RevisionId | undefined,
     private readonly deps: RevisionStoreDeps,
   ) {

@@ -18,6 +18,13 @@ test("between sites with one cluster ID, the term falls neither at a failover no
   expect(after.raftTerm).toBeGreaterThanOrEqual(before.raftTerm);
 });
 
+test("the term does not fall either if the old primary wins a split brain", async () => {
+  const { a, b } = await splitBrain();
+  const { raftTerm } = await headerOf(b.local);
+  await a.local.standby.promote({ force: true });
+  expect((await headerOf(a.local)).raftTerm).toBeGreaterThanOrEqual(raftTerm);
+});
+
 test("a waiter of the Lock service gets its lock after a running primary has begun a timeline", async () => {
   const { first, standby } = await startSites();
   const client = first.client();

@@ -93,4 +93,7 @@ test("--force-new-cluster starts a timeline also at an only member, whose data m
   expect(raftTerm).toBeGreaterThan(1e8);
   expect(await check(survivor, { timeline, revision: 2 })).toMatchObject({ verdict: "INCLUDED" });
   expect(await check(survivor, { timeline, revision: 3 })).toMatchObject({ verdict: "DIVERGED" });
+  await survivor.stop();
+  const withSameFlags = await server(directory, true);
+  expect((await withSameFlags.client().kv.put("a", "3")).header.revision).toBe(revision + 1n);
 });

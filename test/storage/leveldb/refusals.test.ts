@@ -144,7 +144,7 @@ describe("an error of LevelDB", () => {
 it("a store in the format of a later version is not damaged", () => {
   const bytes = encodeMark({ applied: { index: 1, term: 1 }, batches: 1, content: new ContentSummary() });
   const view = new DataView(bytes.buffer, bytes.byteOffset);
-  view.setUint32(4, 2);
+  view.setUint32(4, 3);
   view.setUint32(0, crc32c(bytes, 0, 4));
   expect(() => decodeMark(bytes)).toThrow(RefusalError);
 });
