@@ -66,12 +66,12 @@ function electionTests(): void {
         lost = await campaign("lost");
         await expect.poll(() => watchCount(cluster)).toBeGreaterThan(watches);
       });
-      const next = await campaign("next");
       // The leader resigns.
       first.signal("SIGINT");
-      await Promise.all([leads(next), lost.exited]);
+      await lost.exited;
       expect(lost.stdout.text).toBe("");
       expect(lost.stderr.text).toContain("compacted");
+      await leads(await campaign("next"));
     },
   );
 }
@@ -80,7 +80,12 @@ function electionTests(): void {
  * The keys below "k/", as a cache has them: it reads them, watches from that revision on, and begins again after an error. Its first watch
  * waits for `mayWatch`.
  */
-function followKeys(go: GoClients, endpoints: string, mayWatch?: Promise<void>): ReadonlySet<string> {
+function followKeys(
+  go: GoClients,
+  endpoints: string,
+  rangeEnd: () => string,
+  mayWatch?: Promise<void>,
+): ReadonlySet<string> {
   const access = { endpoints: endpoints.split(",") };
   const keys = new Set<string>();
   const stop = new AbortController();
@@ -90,7 +95,7 @@ function followKeys(go: GoClients, endpoints: string, mayWatch?: Promise<void>):
     keys.clear();
     for (const { key } of read.answer.pairs) keys.add(key);
     await mayWatch;
-    const request = { key: "k/", rangeEnd: "k0", startRevision: read.answer.revision };
+    const request = { key: "k/", rangeEnd: rangeEnd(), startRevision: read.answer.revision };
     for await (const { events } of go.watch(access, request, stop.signal))
       for (const { pair } of events) keys.add(pair.key);
   };
@@ -125,7 +130,10 @@ function cacheTests(): void {
       onTestFinished(() => go.stop());
       const endpoints = await routes[route](cluster.endpoints.join());
       await using client = cluster.connect();
-      const caches = [followKeys(go, endpoints)];
+      // etcd's proxy can add a new watch to a shared one that has just ended as compacted, where it gets no event. So there they share none.
+      let watches = 0;
+      const rangeEnd = () => (route === "etcd's proxy" ? `k0${watches++}` : "k0");
+      const caches = [followKeys(go, endpoints, rangeEnd)];
       const put = async (key: string): Promise<void> => {
         await client.kv.put(key, "");
         await expect.poll(() => caches.every((keys) => keys.has(key))).toBe(true);
@@ -135,7 +143,7 @@ function cacheTests(): void {
       await recovery.lose(cluster, async () => {
         for (let at = 0; at < writes; at++) await put(`k/lost-${at}`);
         // After one lost write, this cache watches from the gap's first revision on.
-        caches.push(followKeys(go, endpoints, recovered.promise));
+        caches.push(followKeys(go, endpoints, rangeEnd, recovered.promise));
         await expect.poll(() => caches[1]).toContain("k/kept");
       });
       recovered.resolve();
