@@ -1,6 +1,6 @@
 /** If these fail, an export from backups has other keys than the cluster had, or leaves decrypted data in the temporary directory. */
 import "../support/vitest/own-modules.js";
-import { readdir, rm, readFile, stat, truncate } from "node:fs/promises";
+import { readdir, readFile, rm, stat, truncate } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
