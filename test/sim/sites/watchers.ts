@@ -4,26 +4,16 @@
  * if this revision is compacted.
  */
 
-import { utf8Text, zeroByte } from "../../../src/base/bytes.js";
-import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import type { QuorateClient } from "../../../src/client/client.js";
-import type { DuplexStream } from "../../../src/client/connection/connection.js";
-import { clientMethod } from "../../../src/client/connection/method.js";
 import { QuorateClientError } from "../../../src/client/errors.js";
-import {
-  WatchCreateRequest,
-  WatchDefinition,
-  type WatchRequest,
-  type WatchResponse,
-} from "../../../src/gen/etcdserver.js";
 import { Event_EventType } from "../../../src/gen/kv.js";
 import { Dice } from "../../support/dice.js";
+import { allKeys, EtcdWatch, KeyCopy } from "../clients/etcd-watch.js";
 import { ClientMemory } from "./client-memory.js";
 import type { ProgramDeps } from "./clients.js";
 import type { SimulatedConnection } from "./connection.js";
 import type { SiteName } from "./link.js";
 
-const watchMethod = clientMethod(WatchDefinition, "watch", "read");
 const timeoutMs = 2_000;
 const lookEveryUs = 700_000;
 
@@ -39,10 +29,9 @@ export class CopyKeeper {
   private readonly memory: ClientMemory;
   private readonly home: SiteName;
   private stopped = false;
-  /** The copy, as it is at `revision`. Undefined until the first list. */
-  private copy: Map<string, string> | undefined;
-  private revision = 0;
-  private stream: DuplexStream<WatchRequest> | undefined;
+  /** Undefined until the first list, and after a compaction. */
+  private copy: KeyCopy | undefined;
+  private watch: EtcdWatch | undefined;
 
   constructor(
     readonly name: string,
@@ -55,7 +44,7 @@ export class CopyKeeper {
 
   stop(): void {
     this.stopped = true;
-    this.stream?.cancel();
+    this.watch?.end();
   }
 
   async run(): Promise<void> {
@@ -64,8 +53,8 @@ export class CopyKeeper {
       await world.pause(this.dice.exponential(200_000));
       const member = this.someMember();
       try {
-        if (this.copy === undefined) await this.list(member);
-        await this.watch(member);
+        this.copy ??= await this.list(member);
+        await this.follow(member, this.copy);
       } catch (error) {
         if (!(error instanceof QuorateClientError)) throw error;
         world.trace.detail(`${this.name} at ${member.url}: ${error.message}`);
@@ -80,75 +69,44 @@ export class CopyKeeper {
     return { url, connection, client: world.client(this.home, [url]) };
   }
 
-  private async list({ client }: Member): Promise<void> {
+  private async list({ client }: Member): Promise<KeyCopy> {
     const serializable = this.dice.chance(0.3);
-    const { kvs, header } = await client.kv.get("", { prefix: true, serializable, timeoutMs });
-    const copy = new Map<string, string>();
-    for (const pair of kvs) copy.set(utf8Text(pair.key), this.memory.pair(pair).value);
-    this.copy = copy;
-    this.revision = Number(header!.revision);
+    const listed = await client.kv.get("", { prefix: true, serializable, timeoutMs });
+    for (const pair of listed.kvs) this.memory.pair(pair);
+    return KeyCopy.of(listed);
   }
 
   /** Resolves when the watch has ended. */
-  private async watch(member: Member): Promise<void> {
+  private async follow(member: Member, copy: KeyCopy): Promise<void> {
     const { world } = this.deps;
-    let hasEnded = false;
-    const ended = new Promise<void>((resolve) => {
-      const end = (): void => {
-        hasEnded = true;
-        this.stream?.cancel();
-        this.stream = undefined;
-        resolve();
-      };
-      const onMessage = (response: WatchResponse): void => {
-        if (response.compactRevision > 0n) this.copy = undefined;
-        if (response.canceled || response.compactRevision > 0n) end();
-        else if (!response.created) this.take(response);
-      };
-      void member.connection.duplex(watchMethod, { onMessage, onEnd: end }).then((stream) => {
-        this.stream = stream;
-        stream.send(createRequest(this.revision + 1));
-      });
-      // Programs are restarted, and balancers move them.
-      world.scheduler.after(this.dice.exponential(6_000_000), undefined, end);
+    const range = { ...allKeys, startRevision: copy.revision + 1 };
+    const watch = new EtcdWatch(member.connection, range, (response) => {
+      for (const { type, kv } of response.events) if (type === Event_EventType.PUT) this.memory.pair(kv!);
+      copy.take(response);
     });
-    const isStill = (): boolean => !hasEnded && !this.stopped;
-    while (isStill()) {
-      await Promise.race([ended, world.pause(lookEveryUs)]);
-      if (isStill()) await this.compare(member, isStill);
+    this.watch = watch;
+    // Programs are restarted, and balancers move them.
+    world.scheduler.after(this.dice.exponential(6_000_000), undefined, () => watch.end());
+    while (watch.isOpen) {
+      await Promise.race([watch.ended, world.pause(lookEveryUs)]);
+      if (watch.isOpen) await this.compare(member, copy.clone(), watch);
     }
-  }
-
-  private take({ events, header }: WatchResponse): void {
-    const copy = this.copy!;
-    for (const { type, kv } of events) {
-      const key = utf8Text(kv!.key);
-      if (type === Event_EventType.DELETE) copy.delete(key);
-      else copy.set(key, this.memory.pair(kv!).value);
-      this.revision = Math.max(this.revision, Number(kv!.modRevision));
-    }
-    // A notice of progress.
-    if (events.length === 0 && Number(header!.revision) > this.revision)
-      this.revision = Number(header!.revision);
+    if ((await watch.ended) === "compacted") this.copy = undefined;
   }
 
   /** The member must have the same keys at the revision of the copy. */
-  private async compare({ client, url }: Member, isStill: () => boolean): Promise<void> {
-    const { copy, revision } = this;
-    if (copy === undefined) return;
-    const own = new Map(copy);
+  private async compare({ client, url }: Member, own: KeyCopy, watch: EtcdWatch): Promise<void> {
+    const { revision } = own;
     const answer = await client.kv
       .get("", { prefix: true, serializable: true, revision, timeoutMs })
       .catch(refused);
     if (answer === undefined) return;
     await this.deps.world.pause(50_000);
-    if (!isStill()) return;
-    const there = new Map(answer.kvs.map(({ key, value }) => [utf8Text(key), utf8Text(value)]));
-    const differing = [...new Set([...own.keys(), ...there.keys()])].find(
-      (key) => own.get(key) !== there.get(key),
-    );
-    if (differing === undefined) return;
-    const text = `${differing} is ${own.get(differing)} in the copy of ${this.name} at revision ${revision}, and ${there.get(differing)} at ${url}`;
+    if (!watch.isOpen) return;
+    const there = KeyCopy.of(answer);
+    const key = own.differingKey(there);
+    if (key === undefined) return;
+    const text = `${key} is ${own.values.get(key)} in the copy of ${this.name} at revision ${revision}, and ${there.values.get(key)} at ${url}`;
     this.deps.findings.add("watch", text);
   }
 }
@@ -156,14 +114,4 @@ export class CopyKeeper {
 /** A member may have compacted the revision, or not have it yet. */
 function refused(error: unknown): undefined {
   if (!(error instanceof QuorateClientError)) throw error;
-}
-
-function createRequest(startRevision: number): WatchRequest {
-  const value = newMessage(WatchCreateRequest, {
-    key: zeroByte,
-    rangeEnd: zeroByte,
-    startRevision: BigInt(startRevision),
-    progressNotify: true,
-  });
-  return { requestUnion: { $case: "createRequest", value } };
 }

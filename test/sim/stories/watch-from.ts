@@ -1,46 +1,20 @@
 /** What a watch of all keys gets first that resumes from a revision. */
 
-import { utf8Text, zeroByte } from "../../../src/base/bytes.js";
-import { newMessage } from "../../../src/base/protobuf/new-message.js";
-import { clientMethod } from "../../../src/client/connection/method.js";
-import {
-  WatchCreateRequest,
-  WatchDefinition,
-  type WatchRequest,
-  type WatchResponse,
-} from "../../../src/gen/etcdserver.js";
+import { utf8Text } from "../../../src/base/bytes.js";
+import { allKeys, EtcdWatch } from "../clients/etcd-watch.js";
 import type { SiteName } from "../sites/link.js";
 import type { World } from "../sites/world.js";
 
-export const watchMethod = clientMethod(WatchDefinition, "watch", "read");
+const endings = { compacted: "read everything again", broken: "the watch ended" };
 
 export async function watchFrom(world: World, site: SiteName, startRevision: number): Promise<string> {
   const connection = world.connection(site, world.clusters[site].urls);
-  let stop = (): void => {};
-  const first = new Promise<string>((resolve) => {
-    const onMessage = ({ compactRevision, events }: WatchResponse): void => {
-      if (compactRevision > 0n) resolve("read everything again");
-      const [event] = events;
-      if (event?.kv !== undefined) resolve(`${utf8Text(event.kv.key)} is ${utf8Text(event.kv.value)}`);
-    };
-    void connection
-      .duplex(watchMethod, { onMessage, onEnd: () => resolve("the watch ended") })
-      .then((stream) => {
-        stop = () => stream.cancel();
-        stream.send({ requestUnion: allFrom(startRevision) });
-      });
+  const { promise: first, resolve } = Promise.withResolvers<string>();
+  const watch = new EtcdWatch(connection, { ...allKeys, startRevision }, ({ events: [event] }) => {
+    if (event?.kv !== undefined) resolve(`${utf8Text(event.kv.key)} is ${utf8Text(event.kv.value)}`);
   });
+  void watch.ended.then((how) => resolve(endings[how]));
   const answer = await Promise.race([first, world.pause(1_000_000).then(() => "nothing")]);
-  stop();
+  watch.end();
   return answer;
-}
-
-export function allFrom(startRevision: number): WatchRequest["requestUnion"] {
-  const value = newMessage(WatchCreateRequest, {
-    key: zeroByte,
-    rangeEnd: zeroByte,
-    startRevision: BigInt(startRevision),
-    progressNotify: true,
-  });
-  return { $case: "createRequest", value };
 }
