@@ -107,9 +107,8 @@ export class Operator {
         choice = dice.pick(choicesIn(output.lines));
         output = await restore();
       }
-      const [, bump] = /Restore all members with --bump-revision (\d+)/.exec(output.lines.join()) ?? [];
-      if (bump !== undefined) {
-        flags[1] = `--bump-revision=${bump}`;
+      if (output.lines.join().includes("Restore all members without --bump-revision")) {
+        flags.splice(1);
         output = await restore();
       }
       host.root.set("backups", backups);
@@ -150,7 +149,7 @@ export class Operator {
   }
 
   /** Makes `host` a member of the cluster of `kept`. */
-  private async rebuild(host: Host, kept: Host): Promise<void> {
+  async rebuild(host: Host, kept: Host): Promise<void> {
     const { site, world } = this;
     const members = await site.members(kept);
     const memberAt = ({ peerUrl }: Host) => members.find(({ peerURLs }) => peerURLs.includes(peerUrl));

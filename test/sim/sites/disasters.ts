@@ -85,7 +85,7 @@ export class Disasters {
 
   /** The primary loses its majority for good, and one member that may lag survives (docs/reference/manual-recovery.md). */
   private async force(old: SiteName, next: SiteName): Promise<void> {
-    const { world, operator, chronicle, findings } = this.deps;
+    const { world, operator, chronicle } = this.deps;
     const lost = world.clusters[old];
     const [survivor, ...others] = lost.machines.places.keys();
     const lagging = this.dice.pick(["survivor", "survivor", "standby", "neither"] as const);
@@ -100,8 +100,6 @@ export class Disasters {
     const failsOver = isStandbyAhead || this.dice.chance(0.5);
     if (failsOver && !(await this.promote(next))) return;
     const canAskAtOnce = this.drawLink(old, next);
-    // Clients may have seen the writes that a forced cluster lacks.
-    findings.waive("one value", "compare", "watch", "rising", "lost wait");
     chronicle.promoting({ isPlanned: false });
     chronicle.isDiscarding = failsOver;
     chronicle.wipedMs = world.nowMs;
@@ -121,7 +119,7 @@ export class Disasters {
     const variant = this.dice.pick(["alone", "after a failover", "both"] as const);
     world.clusters[old].lose();
     if (variant === "after a failover" && !(await this.promote(next))) return;
-    world.trace.event(`operator: ${old} is restored with a bump of ${restore.bump}: ${variant}`);
+    world.trace.event(`operator: ${old} is restored with a bump of ${restore.bump ?? "its own"}: ${variant}`);
     if (variant === "both") {
       // A snapshot has no addresses, so only the site with the flag can connect.
       this.drawLink(old);
@@ -173,7 +171,7 @@ export class Disasters {
     const { world } = this.deps;
     const file = await saveSnapshot(world.client(site, world.clusters[site].urls)).catch(unanswered);
     await world.pause(this.dice.exponential(2_000_000));
-    return file && { file, bump: this.dice.pick([0, 1_000_000_000]) };
+    return file && { file, bump: this.dice.pick([undefined, undefined, 0, 1_000_000_000]) };
   }
 
   /** A third site replaces the primary: as its second standby, or as the successor of its successor. */
@@ -248,8 +246,9 @@ export class Disasters {
 
   private async startRestored(site: SiteName, restore: Restore, standbyOf: readonly string[]): Promise<void> {
     const { world, chronicle, findings } = this.deps;
-    // Clients may have seen the next revisions, and a bump compacts everything.
-    findings.waive("one value", "compare", "watch", "rising", "lost wait", "retention");
+    // After the operator's own bump, clients may have seen the next revisions, and everything is compacted.
+    if (restore.bump !== undefined)
+      findings.waive("one value", "compare", "watch", "rising", "lost wait", "retention");
     chronicle.isDiscarding = true;
     const cluster = world.renew(site);
     chronicle.wipedMs = world.nowMs;

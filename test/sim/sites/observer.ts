@@ -2,6 +2,8 @@
 
 import { utf8Text } from "../../../src/base/bytes.js";
 import { QuorateClientError } from "../../../src/client/errors.js";
+import { Gaps } from "../../../src/core/mvcc/gaps.js";
+import { gapsIn } from "../../../src/core/timelines/timelines.js";
 import type { RangeResponse } from "../../../src/gen/etcdserver.js";
 import type { StandbyStatusResponse, StoreHistory } from "../../../src/gen/quorate.js";
 import { TimelineVerdict } from "../../../src/gen/timeline.js";
@@ -92,7 +94,8 @@ export class Observer {
     const { kvs } = await kv.get(markPrefix, { prefix: true, keysOnly: true, timeoutMs });
     const after = await standby.status({ timeoutMs });
     if (namesOf(before.histories) !== namesOf(after.histories)) return;
-    if (compactRevision <= 0n || chronicle.compactions.has(Number(compactRevision))) return;
+    const byOperator = [...chronicle.compactions].map((asked) => meantRevision(asked, after.histories));
+    if (compactRevision <= 0n || byOperator.includes(Number(compactRevision))) return;
     const kept = kvs.filter(({ modRevision }) => modRevision > compactRevision).length;
     if (kept < keptRevisions)
       findings.add("retention", `${url} has kept ${kept} writes after ${compactRevision}`);
@@ -131,6 +134,13 @@ export class Observer {
     const text = `${url} is at revision ${revision} and says that it is ${status.ageMs} ms old, but ${missing.tag} of revision ${missing.revision} was acknowledged at ${seconds(missing.atMs)}`;
     findings.add("age", text);
   }
+}
+
+/** "The revision minus 10" may be in a gap, and then means that many writes back. */
+function meantRevision(asked: number, timelines: readonly StoreHistory[]): number {
+  const gaps = new Gaps(gapsIn(timelines));
+  const gap = gaps.around(asked);
+  return gap === undefined ? asked : gaps.writesBack(gap.next, gap.next - asked);
 }
 
 function namesOf(timelines: readonly StoreHistory[]): string {

@@ -35,8 +35,8 @@ export function openStore(world: World, ordered: OrderedStore): Promise<LevelRev
 
 export interface Restore {
   readonly file: FileBytes;
-  /** --bump-revision, with --mark-compacted. */
-  readonly bump: number;
+  /** --bump-revision, with --mark-compacted. Undefined for a restore without these flags. */
+  readonly bump: number | undefined;
 }
 
 /** Fills the empty disks of a cluster that has not started. */
