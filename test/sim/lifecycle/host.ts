@@ -148,9 +148,10 @@ export class Host implements Machine {
   }
 
   spawn(env: Readonly<Record<string, string>>, printed: (line: string) => void) {
-    const { scheduler, options, copies, runtime, violated } = this.world;
+    const { scheduler, options, copies, runtime, startMs, violated } = this.world;
     const process = new Process({
       scheduler,
+      startMs,
       dice: Dice.of(options.seed, `${this.label} ${++this.processes} at ${scheduler.nowUs}`),
       printed,
       removed: (path, old) => {

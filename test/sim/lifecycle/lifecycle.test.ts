@@ -1,7 +1,7 @@
 /** A failure means that a lost volume or a twin can end in lost data. `npm run sim -- --lifecycle` runs many more seeds. */
 import { expect, test } from "vitest";
 import { runnerOfFile } from "../runner/in-tests.js";
-import type { LifecycleOverrides } from "./options.js";
+import { type LifecycleOverrides, recoveries } from "./options.js";
 import { lifecycleSimulator } from "./simulator.js";
 
 const runner = runnerOfFile(await lifecycleSimulator([]));
@@ -52,4 +52,9 @@ test("a self-managed cluster replaces a lost volume without a command, and its s
 test("after changes of the release, a reverted member waits for the one with the last write, and is rebuilt", async () => {
   const trace = await passing(1, { members: 3, setup: "plain", faults: ["changeReleases", "revertOne"] });
   expect(trace).toContain("It does not vote, and waits for");
+});
+
+// If this fails, a client of etcd keeps a lost write, or sees a fencing token or a term fall.
+test("clients of etcd end with the true state after each way to begin a timeline", async () => {
+  await passing(1, { timelines: true, members: 3, setup: "backups", faults: recoveries });
 });

@@ -64,17 +64,23 @@ export const interventions = [
 ] as const;
 export type Intervention = (typeof interventions)[number];
 
+/** The ways in which a timeline begins, with --timelines: timelines/recoveries.ts. */
+export const recoveries = ["restore", "restoreFrom", "force", "failover", "again"] as const;
+export type Recovery = (typeof recoveries)[number];
+
 /** What has the data besides the members: nothing, backups, backups and a standby of them, or a standby over the network. */
 export const setups = ["plain", "backups", "directoryStandby", "standby"] as const;
-const autoSetups = setups.slice(0, 2);
+const oneSiteSetups = setups.slice(0, 2);
 
 export interface SelfManagedOptions extends RunOptions {
   /** With --initial-cluster-state=auto. */
   readonly auto: boolean;
+  /** With clients of etcd, and recoveries that lose writes which they have seen. */
+  readonly timelines: boolean;
   readonly members: number;
   readonly setup: (typeof setups)[number];
   /** In this order. */
-  readonly faults: readonly (Accident | AutoAccident | Intervention)[];
+  readonly faults: readonly (Accident | AutoAccident | Intervention | Recovery)[];
   readonly bug: PlantedLifecycleBug | undefined;
 }
 
@@ -82,9 +88,9 @@ export type LifecycleOverrides = Overrides<SelfManagedOptions>;
 
 export function lifecycleOptionsOf(seed: number, overrides: LifecycleOverrides): SelfManagedOptions {
   const dice = (name: string): Dice => Dice.of(seed, name);
-  const { auto = false, bug, verbose = false } = overrides;
+  const { auto = false, timelines = false, bug, verbose = false } = overrides;
   const members = overrides.members ?? dice("members").pick(auto ? [3] : [1, 3, 3]);
-  const setup = overrides.setup ?? dice("setup").pick(auto ? autoSetups : setups);
+  const setup = overrides.setup ?? dice("setup").pick(auto || timelines ? oneSiteSetups : setups);
   const isPossible = (accident: Accident): boolean => {
     if (
       ["wipeOne", "wipeTwo", "rollBackOne", "rollBackTwo", "revertOne", "changeReleases"].includes(accident)
@@ -93,18 +99,24 @@ export function lifecycleOptionsOf(seed: number, overrides: LifecycleOverrides):
     if (accident === "longerList" || accident === "wipeFirst") return members === 1;
     return ["wipeAll", "oldVolumes", "rollBack"].includes(accident) || hasBackups({ setup });
   };
-  if (auto && (members !== 3 || !autoSetups.includes(setup)))
+  if (auto && (members !== 3 || !oneSiteSetups.includes(setup)))
     throw new Error("--auto runs three initial members without a standby");
-  const possible: SelfManagedOptions["faults"] = auto
-    ? [...autoAccidents, ...interventions]
-    : accidents.filter(isPossible);
+  if (timelines && (auto || !oneSiteSetups.includes(setup)))
+    throw new Error("--timelines starts its own standbys and self-managed clusters");
+  let possible: SelfManagedOptions["faults"] = accidents.filter(isPossible);
+  if (auto) possible = [...autoAccidents, ...interventions];
+  if (timelines) possible = recoveries;
   const faults = overrides.faults ?? [1, 2, 3].map((at) => dice(`accident ${at}`).pick(possible));
   const impossible = faults.find((fault) => !possible.includes(fault));
   if (impossible !== undefined)
     throw new Error(
-      `${impossible} cannot happen with ${auto ? "--auto " : ""}--members ${members} --setup ${setup}`,
+      `${impossible} cannot happen with ${modeFlag({ auto, timelines })}--members ${members} --setup ${setup}`,
     );
-  return { seed, auto, members, setup, faults, bug, verbose };
+  return { seed, auto, timelines, members, setup, faults, bug, verbose };
+}
+
+function modeFlag({ auto, timelines }: Pick<SelfManagedOptions, "auto" | "timelines">): string {
+  return `${auto ? "--auto " : ""}${timelines ? "--timelines " : ""}`;
 }
 
 export function hasBackups({ setup }: Pick<SelfManagedOptions, "setup">): boolean {
@@ -112,6 +124,6 @@ export function hasBackups({ setup }: Pick<SelfManagedOptions, "setup">): boolea
 }
 
 export function describeLifecycleOptions(options: SelfManagedOptions): string {
-  const { seed, auto, members, setup, faults, bug } = options;
-  return `--lifecycle ${auto ? "--auto " : ""}--seed ${seed} --members ${members} --setup ${setup} ${faultFlags(faults, bug)}`;
+  const { seed, members, setup, faults, bug } = options;
+  return `--lifecycle ${modeFlag(options)}--seed ${seed} --members ${members} --setup ${setup} ${faultFlags(faults, bug)}`;
 }

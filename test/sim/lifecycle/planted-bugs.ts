@@ -1,4 +1,4 @@
-/** Mistakes that release 0.3.0 had, and those of self-managed membership. Each process has its own modules, so they are planted in the source. */
+/** Mistakes that earlier releases had, and those of self-managed membership. Each process has its own modules, so they are planted in the source. */
 import { beginning, type Edit, withoutWatermarks } from "./system/product.js";
 
 const ignoredSurvivor = beginning("member/cluster/cluster-identity.ts", "stopFor", "return");
@@ -7,6 +7,10 @@ const ignoredLaterCluster = beginning(
   "findLaterCluster",
   "return undefined",
 );
+
+function withoutNewTerm(file: string): Edit {
+  return { file, from: /firstUnusedTerm\(/, to: (isPlanted) => `${isPlanted} ? 0 : $&` };
+}
 
 export const plantedLifecycleBugs = {
   /** Two empty members keep serving beside the one that has the data. */
@@ -101,6 +105,21 @@ export const plantedLifecycleBugs = {
   ],
   /** Each removal keeps a member out, also that for a smaller size. */
   "excludes-all": [beginning("core/membership/membership.ts", "remove", 'removal = "excluded"')],
+  /** A watch continues after a gap if it has had no event of a lost write. */
+  "watch-crosses-gap": [
+    beginning("core/mvcc/gaps.ts", "lastBeforeGap", "return Number.POSITIVE_INFINITY"),
+    beginning("core/mvcc/store.ts", "watchableFrom", "if (!this.gaps.has(next - 1)) return next"),
+  ],
+  /** A restore adds a constant to the revision of its file. */
+  "fixed-bump": [
+    beginning("core/timelines/first-revision.ts", "firstUnusedRevision", "return revision + 1e9"),
+  ],
+  /** A restored cluster has the terms of a new one. */
+  "restore-keeps-term": [withoutNewTerm("member/start/make-core.ts")],
+  /** A forced cluster continues with the term of its survivor. */
+  "force-keeps-term": [withoutNewTerm("member/start/lone-log.ts")],
+  /** A promoted standby keeps its own term. */
+  "failover-keeps-term": [withoutNewTerm("extensions/standby/new-timeline.ts")],
 } satisfies Record<string, readonly Edit[]>;
 
 export type PlantedLifecycleBug = keyof typeof plantedLifecycleBugs;

@@ -12,6 +12,7 @@ import { type Manifest, Site } from "./site.js";
 import { startStandby } from "./standby.js";
 import { Namespace } from "./system/net.js";
 import { Runtime } from "./system/runtime.js";
+import { liveThroughTimelines } from "./timelines/live.js";
 import { World } from "./world.js";
 
 export interface LifecycleJob extends SelfManagedOptions {
@@ -28,16 +29,21 @@ export function simulateLifecycle(options: LifecycleJob): Promise<Outcome> {
     const { scheduler, trace } = world;
     let isOver = false;
     scheduler.after(0, undefined, async () => {
-      await (options.auto ? liveSelfManaged : live)(world, manifestOf(world)).catch(world.violated);
+      await lifeOf(options)(world, manifestOf(world)).catch(world.violated);
       isOver = true;
     });
     world.supervise(() => runBounded(scheduler, () => isOver || world.isOver()));
     // The first accident may explain the last violation.
     return {
-      ...world.outcome({ writes: world.copies.owed.size }),
+      ...world.outcome({ writes: world.writes }),
       lines: trace.last(Number.POSITIVE_INFINITY),
     };
   });
+}
+
+function lifeOf({ auto, timelines }: SelfManagedOptions): typeof live {
+  if (timelines) return liveThroughTimelines;
+  return auto ? liveSelfManaged : live;
 }
 
 function manifestOf({ options, dice }: World): Manifest {

@@ -3,6 +3,7 @@ import type { QuorateClient } from "../../../src/client/client.js";
 import { Dice } from "../../support/dice.js";
 import { keyPrefix } from "./copies.js";
 import { Host } from "./host.js";
+import type { MemberClient } from "./system/client.js";
 import type { Namespace } from "./system/net.js";
 import type { Programs } from "./system/runtime.js";
 import type { World } from "./world.js";
@@ -71,6 +72,7 @@ export class Site {
     if ((await this.ask(host, ({ kv }) => kv.put(key, "", { timeoutMs }))) === undefined) return undefined;
     trace.detail(`${host.label} acknowledges ${key}`);
     copies.owed.add(key);
+    this.world.writes++;
     this.written.push(key);
     return key;
   }
@@ -98,13 +100,17 @@ export class Site {
     return (await this.ask(host, ({ cluster }) => cluster.memberList({ timeoutMs })))?.members ?? [];
   }
 
-  private async ask<Answer>(
+  /** A new connection, which the caller closes. */
+  async connect(host: Host): Promise<MemberClient> {
+    return (await this.library).connectTo(host.clientUrl);
+  }
+
+  /** Undefined if the call fails. */
+  async ask<Answer>(
     host: Host,
     call: (client: QuorateClient) => Promise<Answer>,
   ): Promise<Answer | undefined> {
-    const { connect } = await this.library;
-    if (!this.clients.has(host))
-      this.clients.set(host, connect({ endpoints: [host.clientUrl], learnEndpoints: false }));
+    if (!this.clients.has(host)) this.clients.set(host, (await this.connect(host)).client);
     return call(this.clients.get(host)!).catch((error: Error) => {
       this.world.trace.detail(`${host.label} fails a call: ${error.message}`);
       return undefined;

@@ -7,12 +7,18 @@ import type { SelfManagedOptions } from "./options.js";
 import type { Runtime } from "./system/runtime.js";
 import { Folder } from "./system/volume.js";
 
+/** The first revision of a timeline follows the wall clock, more slowly from July 2027 on (core/timelines/first-revision.ts). */
+const years = [2027, 2030] as const;
+
 export class World extends Run<SelfManagedOptions> {
   /** For the choices of the operator. */
   readonly dice: Dice;
   readonly copies = new Copies();
   /** Every host mounts it. */
   readonly backups = new Folder();
+  /** The number of acknowledged writes. */
+  writes = 0;
+  readonly startMs: number;
 
   constructor(
     options: SelfManagedOptions,
@@ -20,6 +26,12 @@ export class World extends Run<SelfManagedOptions> {
   ) {
     super(options);
     this.dice = Dice.of(options.seed, "operator");
+    this.startMs = Date.UTC(
+      options.timelines ? Dice.of(options.seed, "year").pick(years) : years[0],
+      0,
+      15,
+      8,
+    );
   }
 
   pause(seconds: number): Promise<void> {

@@ -12,4 +12,4 @@ changeLimits({
 
 export const server = () => import("../../../../src/server/run-server.js");
 export const cli = () => import("../../../../src/cli/main.js");
-export const client = () => import("../../../../src/client/client.js");
+export const client = () => import("./client.js");

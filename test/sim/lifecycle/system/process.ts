@@ -8,6 +8,8 @@ import type { File, Folder } from "./volume.js";
 export interface ProcessDeps {
   readonly scheduler: Scheduler;
   readonly dice: Dice;
+  /** The wall clock when the run begins. */
+  readonly startMs: number;
   /** Gets each line of standard output and standard error. */
   readonly printed: (line: string) => void;
   /** Called after the process has deleted, replaced or truncated something. `old` is what it was before. */

@@ -27,7 +27,6 @@ export interface Machine {
 
 export type Programs = typeof entry & { readonly process: { readonly exitCode: number | undefined } };
 
-const startMs = Date.UTC(2027, 0, 15, 8);
 const gib = 2 ** 30;
 const nothing = (): void => {};
 
@@ -127,7 +126,7 @@ function cryptoModule({ deps: { dice } }: Process) {
 }
 
 function globalsOf(process: Process, env: Readonly<Record<string, string>>) {
-  const { scheduler, dice } = process.deps;
+  const { scheduler, dice, startMs } = process.deps;
   const startedUs = scheduler.nowUs;
   const uptimeMs = (): number => (scheduler.nowUs - startedUs) / 1_000;
   const nowMs = (): number => Math.floor(startMs + scheduler.nowUs / 1_000);
