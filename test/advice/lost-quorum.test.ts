@@ -246,7 +246,7 @@ test("a --force-new-cluster that has stayed removes none of three after a power 
   await m0.put("alone");
 });
 
-test("a flag that stays at both of two members forces only the one that has forced before, and only in silence", async () => {
+test("a flag that stays at both of two members forces neither", async () => {
   const { all } = await planMembers("new", 1);
   const [m0, m1] = all;
   await m0.start("--force-new-cluster");
@@ -261,6 +261,8 @@ test("a flag that stays at both of two members forces only the one that has forc
   await expect.poll(m1.why).toContain("m1 is ignoring --force-new-cluster");
   await m1.stop();
   await m0.start("--force-new-cluster");
+  await expect.poll(m0.why).toContain("m0 is ignoring --force-new-cluster");
+  await m1.start();
   await m0.serves("acknowledged");
 });
 

@@ -57,19 +57,20 @@ export interface ForceHistory {
   readonly earlierUse: "none" | "unused" | "forced";
   /** True if the data name another member that this one has met. One that was added, but has never started, has no writes. */
   readonly hasMetOther: boolean;
-  /** True for one of at most two voters, whose log has every acknowledged write. */
+  /** True for one of at most two voters, whose log has every acknowledged write unless it is known to be an old copy. */
   readonly isInEveryQuorum: boolean;
   /** True if the configuration file was written after the last write to the Raft log. */
   readonly isRewritten: boolean;
 }
 
 /**
- * A cluster manager forces the survivor at each failure, without a start in between that lacks the flag. Only the member that has forced
- * the cluster may repeat that, so a flag that stays at all members splits nothing.
+ * A cluster manager forces the survivor at each failure, without a start in between that lacks the flag. Neither fact alone tells that from
+ * a forgotten flag: a template renews the file of one of three voters, and the other of two voters may have been forced meanwhile. Only a
+ * member that has forced before may repeat it, so a flag that stays at all members splits nothing.
  */
 export function flagUseOf({ earlierUse, hasMetOther, isInEveryQuorum, isRewritten }: ForceHistory): FlagUse {
   if (earlierUse === "none" || !hasMetOther) return "fresh";
-  return earlierUse === "forced" && (isInEveryQuorum || isRewritten) ? "repeated" : "forgotten";
+  return earlierUse === "forced" && isInEveryQuorum && isRewritten ? "repeated" : "forgotten";
 }
 
 export interface ForceRound extends SurveyResult {

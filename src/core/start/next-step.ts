@@ -224,7 +224,7 @@ function besideEarlierData(
   if (blocked === undefined || running.some(mayHaveSaved)) return undefined;
   const finding = blocked.state!.waitReason;
   if (state === "auto") return wait("earlier_data", { member: blocked.name, finding });
-  if (blocked !== self) return wait("data_at_peer", named([blocked]));
+  if (blocked !== self) return wait("peer_wiped", { member: blocked.name, finding });
   return wait("data_wiped", { finding, restoreCommand });
 }
 

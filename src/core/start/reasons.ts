@@ -33,8 +33,9 @@ export const reasons = {
     ],
     data_wiped: [
       "its data directory is empty, and it would serve an empty store, but {finding}",
-      'If other members have kept their data, start them, and list them in its --initial-cluster. To restore, stop all members, move away what their data directories have, and run this for each, with its own name, directory and URL: "{restoreCommand}". To begin empty, start it once without --backup-dir',
+      'If other members have kept their data, start them, and list them in its --initial-cluster. To restore, stop all members, move away what their data directories have, and run this for each, with its own name, directory and URL: "{restoreCommand}". To begin empty, start all members once without --backup-dir, or give them a location of their own. If the location cannot be read, fix that, and it continues',
     ],
+    peer_wiped: ["all members are empty, but at {member}, {finding}", "That member says how to continue"],
     different_backups: [
       "the initial members would restore different states ({states})",
       "Give all the same backups in --restore-from, and stop any cluster that still writes there",

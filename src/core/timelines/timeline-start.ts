@@ -25,8 +25,8 @@ export function restoredTimelineEntry(
 
 interface ForcedTimeline {
   readonly id: string;
-  /** The highest revision that this member knows of, or that its log can reach. */
-  readonly usedRevision: Revision;
+  /** The highest revision that this member knows of, or that its log can reach. Undefined for no gap. */
+  readonly usedRevision: Revision | undefined;
   /** An id for the timeline before, if that has none. Without one, all its revisions would be in the gap. */
   readonly parentId?: string | undefined;
 }
@@ -35,11 +35,12 @@ export function forcedTimelineEntries(
   { id, usedRevision, parentId }: ForcedTimeline,
   nowMs: EpochMs,
 ): readonly Uint8Array[] {
+  const first = usedRevision === undefined ? 0 : firstUnusedRevision({ revision: usedRevision }, nowMs);
   const naming = parentId === undefined ? [] : [namingRequest(parentId)];
   return [
     ...naming.map((request) => encodeRaftRequest({ id: 0n, identity: anonymous, ...request })),
     ...pauseEnd(id),
-    timelineStart(id, firstUnusedRevision({ revision: usedRevision }, nowMs), Number.MAX_SAFE_INTEGER),
+    timelineStart(id, first, Number.MAX_SAFE_INTEGER),
   ];
 }
 

@@ -110,6 +110,8 @@ export class RolledBackMember {
     if (selfManaged !== undefined) throw new RolledBackError(watermarks.lacked!);
     // No repair works beside etcd: this member would be removed, and exit.
     if (core.state.membership.hasEtcd) return;
+    // A repair ends with a vote, which only an operator gives to a learner.
+    if (led.members.some(({ id, isLearner }) => id === this.options.memberId && isLearner)) return;
     // A copy at another address must not have its original removed.
     if (isSameProcess(atOwnUrl?.origin, identity.origin))
       await Promise.all(this.othersIn(led.members).map((member) => this.askForRepair(member)));

@@ -44,7 +44,7 @@ interface LoneLogOptions {
   };
   /** They replace the member's stored ones. Undefined keeps those, as etcd does. */
   readonly peerUrls?: readonly string[] | undefined;
-  /** True if the flag has stayed since the last force. At an only member, that is an ordinary restart. */
+  /** True if the flag has stayed since the last force. An only member then skips no revisions, so that its restarts cancel no watches. */
   readonly isRepeated?: boolean | undefined;
 }
 
@@ -82,9 +82,8 @@ export function loneLog(
     const update = { ...promotion, peerUrls, isPromote: false };
     change(ConfChangeType.UpdateNode, memberId, encodeChangeContext(memberId, update));
   }
-  if (isRepeated && ids.length === 1)
-    return { entries, hardState: { ...hardState, commit: last + entries.length } };
-  for (const data of timelineEntries(log, { applied, timeline })) add(EntryType.Normal, data);
+  const skips = !isRepeated || ids.length > 1;
+  for (const data of timelineEntries(log, { applied, timeline }, skips)) add(EntryType.Normal, data);
   const nextTerm = Math.max(term + 1, firstUnusedTerm(timeline.nowMs));
   return { entries, hardState: { term: nextTerm, vote: 0n, commit: last + entries.length } };
 }
@@ -93,6 +92,7 @@ export function loneLog(
 function timelineEntries(
   log: Entries,
   { applied, timeline }: Pick<LoneLogOptions, "applied" | "timeline">,
+  skips: boolean,
 ): readonly Uint8Array[] {
   const last = log.lastIndex();
   const roleEntries: Entry[] = [];
@@ -102,7 +102,7 @@ function timelineEntries(
   if (!hasId && timeline.isReadOnly) return [];
   const starts = roleEntries.flatMap((entry) => firstRevisionOf(entry) ?? []);
   // Each other entry takes at most one revision.
-  const usedRevision = Math.max(timeline.revision, ...starts) + last - applied;
+  const usedRevision = skips ? Math.max(timeline.revision, ...starts) + last - applied : undefined;
   // A drill's promotion leaves its timeline without an id.
   const parentId = !hasId || starts.length > 0 ? timeline.parentId : undefined;
   return forcedTimelineEntries({ id: timeline.nextId, usedRevision, parentId }, timeline.nowMs);

@@ -1,6 +1,6 @@
 /**
  * What a data directory shows about earlier starts with --force-new-cluster. The file `<data-dir>/member/force-flag` exists from when the
- * member serves with the flag until it starts without it. It is empty if the flag has forced this cluster, and says "unused" otherwise.
+ * member serves with the flag until it starts without it. It says "forced" if the flag has forced this cluster, and is empty otherwise.
  * A start that crashes before it serves leaves none.
  */
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
@@ -15,12 +15,12 @@ const pathOf = ({ dataDir }: ServerConfig): string => join(dataDir, "member", "f
 
 export function earlierUseOfForce(config: ServerConfig): ForceHistory["earlierUse"] {
   if (!existsSync(pathOf(config))) return "none";
-  return readFileSync(pathOf(config)).length === 0 ? "forced" : "unused";
+  return readFileSync(pathOf(config), "utf8") === "forced\n" ? "forced" : "unused";
 }
 
 export async function noteServedWithForce(config: ServerConfig, hasForced: boolean): Promise<void> {
   if (hasForced || earlierUseOfForce(config) === "none")
-    await replaceFile(pathOf(config), hasForced ? "" : "unused\n");
+    await replaceFile(pathOf(config), hasForced ? "forced\n" : "");
 }
 
 export const forgetForce = (config: ServerConfig): Promise<void> => rm(pathOf(config), { force: true });

@@ -104,7 +104,7 @@ export async function loggedMembers(config: ServerConfig, logger: Logger): Promi
   const flagUse = flagUseOf({
     earlierUse: earlierUseOfForce(config),
     hasMetOther: others.some(({ id }) => id !== undefined && id.toString(16) in (lineage?.known ?? {})),
-    isInEveryQuorum: voters.has(memberId) && voters.size <= 2,
+    isInEveryQuorum: voters.has(memberId) && voters.size <= 2 && !lineage?.watermarks?.[lineage.dataId],
     isRewritten: isConfigRewritten(config),
   });
   return { own, others, origin, flagUse };

@@ -64,6 +64,7 @@ const member = {
   access: freshAccess(),
   upkeep: { shortage: () => undefined, memoryShortage: () => undefined, spaceForDelete: () => "ample" },
   keys: { sizeOf: () => 0, spaceLeftBytes: Number.POSITIVE_INFINITY },
+  timelines: { history: { timelines: [], revision: Number.MAX_SAFE_INTEGER } },
   requests: {
     propose: (field: number, body: Uint8Array) => {
       proposals.push({ field, body: canonicalRequest(field, body) });

@@ -78,8 +78,9 @@ test.each<[string, Partial<ForceHistory>, FlagUse]>([
   ["was just added", { earlierUse: "none" }, "fresh"],
   ["has stayed at a member that is still alone", { hasMetOther: false }, "fresh"],
   ["has stayed at one of three voters", {}, "forgotten"],
-  ["has stayed at one of two voters", { isInEveryQuorum: true }, "repeated"],
-  ["is in a newly written file", { isRewritten: true }, "repeated"],
+  ["has stayed at one of two voters", { isInEveryQuorum: true }, "forgotten"],
+  ["is in a newly written file of one of three voters", { isRewritten: true }, "forgotten"],
+  ["is in a newly written file of one of two", { isInEveryQuorum: true, isRewritten: true }, "repeated"],
   [
     "has never forced this member",
     { earlierUse: "unused", isInEveryQuorum: true, isRewritten: true },

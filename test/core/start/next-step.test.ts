@@ -303,7 +303,7 @@ test.each<[string, Own, PeerReport[] | undefined, string]>([
   ["new: the same beside their empty cluster", wiped("x"), [beside(awaited.a)], "(wait data_wiped)"],
   ["new: the same beside its own cluster", wiped("a"), [member("b")], "(exit data_lost)"],
   ["new: the same after a repair", wiped("x"), [repaired()], "(start as 9)"],
-  ["new: a peer waits beside backups", first, [waiting("b", backups([]))], "(wait data_at_peer)"],
+  ["new: a peer waits beside backups", first, [waiting("b", backups([]))], "(wait peer_wiped)"],
   ["new: late in a cluster that saves backups", wiped("x", "b"), [beside(awaited.a)], "(start as 1)"],
   ["new: late, with unreadable backups", wiped(), [beside(awaited.a)], "(start as 1)"],
   ["new: a cluster awaits it", first, [beside(awaited.a)], "(start as 1)"],

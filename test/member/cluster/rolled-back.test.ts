@@ -22,6 +22,7 @@ interface Scenario {
   readonly size?: number;
   readonly hasLeader?: boolean;
   readonly hasEtcd?: boolean;
+  readonly isLearner?: boolean;
   /** How long the others take to tell their vitals, in each look. */
   readonly lateMs?: readonly number[];
   /** This member has another log, and has seen m1 further. */
@@ -46,7 +47,9 @@ async function looked(committed: Record<string, number>, scenario: Scenario) {
   };
   const describe = async ([url = ""]: string[]) => {
     if (!(url in committed)) return url === "1" ? list : undefined;
-    return directoryOf(Number(url), size, committed[url]!, Number(url) === diverged ? 3 : 2);
+    const directory = directoryOf(Number(url), size, committed[url]!, Number(url) === diverged ? 3 : 2);
+    directory.members[0]!.isLearner = scenario.isLearner ?? false;
+    return directory;
   };
   const lacked = { term: 2, index: 20 };
   new RolledBackMember(
@@ -82,6 +85,12 @@ test("it asks for a repair, except beside etcd, where it advises a new member", 
   const { repairers, reports } = await looked({ 2: 30, 3: 30 }, { hasLeader: true, hasEtcd: true });
   expect(repairers).toEqual([]);
   expect(reports.at(-1)!.advice).toContain("remove it, and add it again with an empty data directory");
+});
+
+test("a learner asks for no repair, which would give it a vote", async () => {
+  const { repairers, advice } = await looked({ 2: 30, 3: 30 }, { hasLeader: true, isLearner: true });
+  expect(repairers).toEqual([]);
+  expect(advice).toContain("member repair");
 });
 
 test.each([

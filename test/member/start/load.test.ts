@@ -27,6 +27,7 @@ test("a forced start saves its forced id before it changes the log", async () =>
     log: Promise.resolve(opened),
     store: await openOn(new MemoryOrderedStore()),
     memory: testMemory,
+    clock: { nowMs: Date.now },
     headroom: { logIsLarge: false },
     random: Dice.of(1, "ids").random,
   };

@@ -6,7 +6,7 @@
  * A marker is replaced atomically, and only after its entries are durable. So no crash leaves it ahead of the log, and a log that ends
  * before it has lost entries. It may lag: one that is stale, missing or unreadable proves nothing, and releases up to 0.7 write none.
  *
- * The name sorts before those of the backups. A tool that copies a live directory in that order gets no marker that is newer than its log.
+ * A copy of live backups must take the markers first, in a pass of their own. Otherwise one can be newer than the copied log.
  */
 import { basename } from "node:path";
 import type { Index, Revision } from "../../../base/brand.js";

@@ -37,7 +37,7 @@ class StrictMember {
     this.waits = promise;
     const watch = () => {
       waiting();
-      return { create: () => ({}), *close() {} };
+      return { create: () => ({}), cancel: () => false, *close() {} };
     };
     const parts = {
       upkeep: { shortage: () => undefined },
