@@ -119,7 +119,7 @@ describe("with the state new", () => {
     await expect.poll(m0.why).toContain("the backups cannot be used");
     // A round that times out on an overloaded host would count as silence.
     await m1.start("--election-timeout=10000");
-    await expect.poll(m1.why).toContain("there are data at m0");
+    await expect.poll(m1.why).toContain("at m0, the backups cannot be used");
     await m1.stop();
 
     const flag = `--backup-dir=${path("backups")}`;
