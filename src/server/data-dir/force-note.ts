@@ -19,7 +19,7 @@ export function earlierUseOfForce(config: ServerConfig): ForceHistory["earlierUs
 }
 
 export async function noteServedWithForce(config: ServerConfig, hasForced: boolean): Promise<void> {
-  if (hasForced || earlierUseOfForce(config) === "none")
+  if (hasForced || !existsSync(pathOf(config)))
     await replaceFile(pathOf(config), hasForced ? "forced\n" : "");
 }
 
