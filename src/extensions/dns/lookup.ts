@@ -1,4 +1,7 @@
-/** Answers one query from the records, with the same records in the same order as the etcd plugin of CoreDNS. */
+/**
+ * Answers one query from the records, with the same records in the same order as the etcd plugin of CoreDNS, which
+ * gives an alias with a text no address.
+ */
 import type { Answer } from "dns-packet";
 import { dnsLimits } from "./limits.js";
 import { isWithin, nameOfKey } from "./record-keys.js";
@@ -58,9 +61,10 @@ export class Lookup {
     const answers: Answer[] = [];
     for (const stored of found) {
       const { kind, host, text } = stored.record;
-      if (kind === "name") answers.push(...this.followAlias(name, stored, type, zone, seen));
+      const isAnswer = type === "TXT" ? text !== "" && !isAddress(stored) : kind === type;
+      if (kind === "name" && !isAnswer) answers.push(...this.followAlias(name, stored, type, zone, seen));
       const value = type === "TXT" ? text : host;
-      if (kind !== (type === "TXT" ? "text" : type) || values.has(value)) continue;
+      if (!isAnswer || values.has(value)) continue;
       values.add(value);
       const ttl = this.deps.ttlSeconds(stored);
       answers.push(

@@ -50,7 +50,8 @@ export function findRecords(table: RecordTable, search: Search, budget: SearchBu
   }
   if (!exists) {
     const own = table.get(key);
-    if (own === undefined) return "none";
+    // A name with records below it exists. Resolvers cache NXDOMAIN for all types of a name, and for the names below it (RFC 8020).
+    if (own === undefined) return exact && hasKeyBelow(table, key) ? [] : "none";
     // A wildcard stands for at least one more label.
     if (wildcard === undefined) entries.push(own);
   }
@@ -58,6 +59,11 @@ export function findRecords(table: RecordTable, search: Search, budget: SearchBu
   const valid = entries.filter(isValid);
   if (valid.length === 0 && entries.length > 0) return "damaged";
   return inOneGroup(valid.filter(({ record }) => record.host !== "" || (withTexts && record.text !== "")));
+}
+
+function hasKeyBelow(table: RecordTable, key: string): boolean {
+  for (const _ of table.below(`${key}/`)) return true;
+  return false;
 }
 
 function isValid(entry: Entry): entry is StoredRecord {

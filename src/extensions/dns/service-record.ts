@@ -7,7 +7,7 @@ import { isIPv4, isIPv6 } from "node:net";
 export interface ServiceRecord {
   /** An address, or a name without the last dot. "" if the record has none. */
   readonly host: string;
-  /** The kind of `host`; "text" where the record has a text and no address. */
+  /** The kind of `host`; "text" where the record has only a text. */
   readonly kind: "A" | "AAAA" | "name" | "text";
   /** -1: the service has no port, so it has no SRV record. */
   readonly port: number;
@@ -73,7 +73,7 @@ function kindOf(host: string, text: string): ServiceRecord["kind"] {
   if (isIPv4(host)) return "A";
   // An address with a zone, such as fe80::1%eth0, has a meaning on one machine only.
   if (isIPv6(host) && !host.includes("%")) return "AAAA";
-  return text === "" ? "name" : "text";
+  return host === "" && text !== "" ? "text" : "name";
 }
 
 /** Reads the fields as Go does: names in any case, a missing field or null is the zero value, another type is an error. */

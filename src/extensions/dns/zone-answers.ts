@@ -41,9 +41,11 @@ export function answerQuestion(question: Question, options: LookupOptions, deps:
   if (truncated && (typeof found === "string" || found.records.length === 0))
     return emptyReply(ResponseCode.ServerFailure);
   const reply = { ...emptyReply(ResponseCode.NoError), authoritative: true, truncated };
-  if (found === "none") return { ...reply, code: ResponseCode.NameError, authorities: [zoneRecord] };
+  // The zone's own name exists, also without a name server or any other record.
+  const isUnknown = found === "none" && question.name.toLowerCase() !== zone;
+  if (isUnknown) return { ...reply, code: ResponseCode.NameError, authorities: [zoneRecord] };
   if (found === "damaged") return { ...reply, code: ResponseCode.ServerFailure, authorities: [zoneRecord] };
-  if (found.records.length === 0) return { ...reply, authorities: [zoneRecord] };
+  if (found === "none" || found.records.length === 0) return { ...reply, authorities: [zoneRecord] };
   return { ...reply, answers: found.records, additionals: found.addresses };
 }
 

@@ -293,3 +293,25 @@ describe("in a zone with more records than one question examines", () => {
     expect(decode(answerer.answer(question, { overTcp: true })!).flag_tc).toBe(true);
   });
 });
+
+test.each(["A", "AAAA", "CNAME", "MX", "NS", "PTR", "SRV", "TXT", "HINFO"])(
+  "a query for %s gets NXDOMAIN only if the name does not exist, because resolvers cache that for all types",
+  (type) => {
+    load({ "prod/shop/a": '{"host":"10.0.0.1"}' });
+    const names = [
+      "zone.test",
+      "prod.zone.test",
+      "shop.prod.zone.test",
+      "a.shop.prod.zone.test",
+      "sho.prod.zone.test",
+    ];
+    expect(names.map((name) => ask(name, type).code)).toEqual([...Array(4).fill("NOERROR"), "NXDOMAIN"]);
+  },
+);
+
+test("an alias with a text has its target's address, and its own text", () => {
+  load({ shop: '{"host":"10.0.0.1"}', alias: '{"host":"shop.zone.test","port":80,"text":"hello"}' });
+  expect(ask("alias.zone.test").data).toEqual(["shop.zone.test", "10.0.0.1"]);
+  expect(ask("alias.zone.test", "SRV").data).toMatchObject([{ target: "shop.zone.test", port: 80 }]);
+  expect(ask("alias.zone.test", "TXT").data.map(String)).toEqual(["hello"]);
+});

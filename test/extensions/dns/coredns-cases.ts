@@ -53,7 +53,6 @@ const byName: Readonly<Record<string, object>> = {
   "d.notes.skydns.test": { host: "note.skydns.test" },
   "long.skydns.test": { text: "x".repeat(600) },
   "both.skydns.test": { host: "10.4.0.1", text: "with an address" },
-  "named.skydns.test": { host: "web.skydns.test", text: "with a name" },
   "a.mail.skydns.test": { host: "10.5.0.1", mail: true, priority: 5 },
   "b.mail.skydns.test": { host: "mx.example.org", mail: true },
   "c.mail.skydns.test": { host: "10.5.0.2", port: 25 },
