@@ -22,6 +22,7 @@ const layers = [
   "member",
   "storage",
   "net",
+  "fleet",
   "client",
   "diagnosis",
   "server",
@@ -48,8 +49,8 @@ const forbidden: Readonly<Record<string, readonly string[]>> = {
   "src/core/auth/": ["src/core/(?!auth/)"],
   "src/core/membership/": ["src/core/(?!membership/)"],
   "src/core/mvcc/": ["src/core/(?!mvcc/)"],
-  "src/extensions/reboots/rules/": ["src/(?!base/|extensions/reboots/)"],
   "src/extensions/proxy/": ["src/(?:core|member|storage)/"],
+  "src/fleet/": ["src/(?!base/|fleet/)"],
   "src/client/": ["src/(?:core|member|storage|net)/"],
   "src/server/": ["src/diagnosis/"],
   "src/net/api/": ["src/net/(?!api/)"],
@@ -103,12 +104,7 @@ const renamers: Readonly<Record<string, string>> = {
   "src/storage/replace-file.ts": "renames durably, for callers that cannot wait",
 };
 
-const pureFolders = [
-  "src/core/",
-  "src/loop/client.ts",
-  "src/loop/fair-queue.ts",
-  "src/extensions/reboots/rules/",
-];
+const pureFolders = ["src/core/", "src/loop/client.ts", "src/loop/fair-queue.ts", "src/fleet/rules/"];
 /** Interfaces of disk, network and clock. They have no code, but their methods return promises. */
 const interfaces = "src/core/ports/";
 
@@ -347,7 +343,7 @@ describe("layers", () => {
  * work without a member, so they have a `limits.ts` each. Any other constant is a detail of its own layer.
  */
 describe("limits", () => {
-  const ownLimits = /^src\/(?:http2|client|extensions\/[^/]+)\//;
+  const ownLimits = /^src\/(?:fleet|http2|client|extensions\/[^/]+)\//;
   const identifiers = new Map(
     sources.map((file) => [file, new Set(code(file).match(/\w+/g) ?? [])] as const),
   );

@@ -3,7 +3,7 @@
  * the group has slots, and each machine has its turn.
  */
 import { setTimeout as delay } from "node:timers/promises";
-import { airlockKey, parseAirlock } from "../../src/extensions/reboots/rules/semaphore.js";
+import { airlockKey, parseAirlock } from "../../src/fleet/rules/semaphore.js";
 import { deferred } from "../../test/support/cleanup.js";
 import { rebootOnce } from "../../test/support/clients/fleet-lock-client.js";
 import { ProcessCluster } from "../../test/support/processes/process-cluster.js";

@@ -1,7 +1,7 @@
 /** Machines reboot through the members' FleetLock. Never may more of them be away than their group has slots. */
 import { setTimeout as delay } from "node:timers/promises";
 import { compare, put, type QuorateClient } from "../../src/client/index.js";
-import { airlockFolder, airlockKey, airlockValue } from "../../src/extensions/reboots/rules/semaphore.js";
+import { airlockFolder, airlockKey, airlockValue } from "../../src/fleet/rules/semaphore.js";
 import type { Access } from "../../test/support/clients/access.js";
 import { rebootOnce } from "../../test/support/clients/fleet-lock-client.js";
 import {

@@ -179,6 +179,23 @@ groups:
           summary: "{{ $value }} machines of the group {{ $labels.group }} did not come back from their reboot. See quorate reboot status."
           runbook: docs/operate/troubleshooting.md#other-alerts
 
+      # These two name the host and the service if the members have --metrics-name-clients.
+      - alert: MachineDidNotRecover
+        expr: max by (group, host, service, problem) (quorate_reboot_recovery_seconds{job="quorate"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A machine {{ $labels.host }} of the group {{ $labels.group }} has rebooted, and its service {{ $labels.service }} is {{ $labels.problem }}. Other machines wait. See quorate reboot status."
+          runbook: docs/operate/troubleshooting.md#other-alerts
+
+      - alert: ServiceDown
+        expr: max by (service) (quorate_services_down{job="quorate"}) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "A service {{ $labels.service }} has no healthy instance. See quorate service list."
+          runbook: docs/operate/troubleshooting.md#other-alerts
+
       # A machine waits up to a week for its maintenance window. Without windows, a day is enough.
       - alert: MachineWaitsToReboot
         expr: max by (group) (quorate_reboot_longest_wait_seconds{job="quorate"}) > 7 * 24 * 3600

@@ -51,3 +51,13 @@ export function areLinked<Id>(one: LinkedMember<Id>, other: LinkedMember<Id>): b
 function possibleLeaders<Id>(voters: readonly LinkedMember<Id>[], needed: number): number {
   return voters.filter((one) => voters.filter((other) => areLinked(one, other)).length >= needed).length;
 }
+
+/** True if the status of a member says that it lags on a full disk. It answers, but helps no quorum. */
+export function lagsOnFullDisk(
+  status:
+    | { readonly troubles: readonly { readonly kind?: { readonly $case: string } | undefined }[] }
+    | undefined,
+): boolean {
+  const said = status?.troubles.map(({ kind }) => kind?.$case) ?? [];
+  return said.includes("disk") && said.includes("degraded");
+}

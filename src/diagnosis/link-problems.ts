@@ -1,10 +1,10 @@
 /** Finds broken links, from this program to a member or between members. Each member reports the reason, as far as it knows it. */
 
-import { faultTolerance, quorumOf } from "../base/quorum.js";
+import { faultTolerance, lagsOnFullDisk, quorumOf } from "../base/quorum.js";
 import { memberArgument, shell } from "../base/text/printed-text.js";
 import { renewalAdvice } from "./certificate-problems.js";
 import { type MemberView, type Problem, shownName } from "./cluster-view.js";
-import { isApart, lagsOnFullDisk } from "./trouble-problems.js";
+import { isApart } from "./trouble-problems.js";
 
 interface FaultTolerance {
   readonly voters: number;

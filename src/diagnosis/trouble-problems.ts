@@ -92,12 +92,6 @@ export function isApart(status: MemberStatus): boolean {
   return status.troubles.some(({ kind }) => kind?.$case === "apart" || kind?.$case === "rolledBack");
 }
 
-/** True if a member lags on a full disk. It answers, but helps no quorum. */
-export function lagsOnFullDisk(status: Pick<MemberStatus, "troubles"> | undefined): boolean {
-  const said = status?.troubles.map(({ kind }) => kind?.$case) ?? [];
-  return said.includes("disk") && said.includes("degraded");
-}
-
 /** The last troubles have their words in the last errors. */
 function troublesIn(status: MemberStatus | undefined): readonly ReportedTrouble[] {
   if (status === undefined) return [];

@@ -78,7 +78,9 @@ export function clientPorts(config: ServerConfig, member: Member, deps: ClientDe
   const refreshMetrics = (): void => {
     for (const hooks of allHooks) hooks.refreshMetrics?.();
   };
-  const prepareMetrics = () => certificates.refreshMetrics();
+  const prepareMetrics = async (): Promise<void> => {
+    await Promise.all([certificates.refreshMetrics(), ...allHooks.map((hooks) => hooks.prepareMetrics?.())]);
+  };
   const refusal = refusalOf(instances, member);
   const admit = admitFromClient(config, member);
   const otherMethod = (path: string) => deps.router.forwarded(path, admit, receiveBytesMax);

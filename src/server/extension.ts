@@ -171,6 +171,8 @@ export interface ExtensionHooks {
   readonly hasPages?: boolean;
   /** Called when the member has a leader. It is ready once this resolves. */
   ready?(): Promise<void>;
+  /** Called before a request for /metrics waits for its share of a turn. It must not wait long, and never rejects. */
+  prepareMetrics?(): Promise<void>;
   /** Called before each answer of /metrics. */
   refreshMetrics?(): void;
   /** Called before the member ends. */

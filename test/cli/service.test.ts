@@ -68,7 +68,7 @@ describe.skipIf(etcdVersion === undefined)(`quorate service${reason}`, () => {
     const instance = { host: "10.0.0.7", port: 80, address: "10.0.0.7:80" };
     const other = { host: "10.0.0.8", port: 80, address: "10.0.0.8:80" };
     const service = { name: "shop", instances: [instance, other] };
-    expect(JSON.parse(await printed("list", "-w", "json"))).toEqual({ services: [service] });
+    expect(JSON.parse(await printed("list", "-w", "json"))).toMatchObject({ services: [service] });
     expect(JSON.parse(await printed("resolve", "shop", "-w", "json"))).toEqual(service);
 
     const stop = new AbortController();

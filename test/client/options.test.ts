@@ -20,6 +20,8 @@ import {
   type LeaderOptions,
   Mutex,
   openSession,
+  type RebootLockOptions,
+  type RebootOptions,
   type RegisterOptions,
   Services,
   type ServicesOptions,
@@ -49,6 +51,8 @@ type AnyOptions =
   | ServicesOptions
   | RegisterOptions
   | LeaderOptions
+  | RebootLockOptions
+  | RebootOptions
   // A range or a permission can be the options of its own key: `get(range.key, range)`.
   | Permission;
 

@@ -11,7 +11,7 @@ import {
   parseAirlock,
   parseLocksmith,
   RebootDataError,
-} from "../../../src/extensions/reboots/rules/semaphore.js";
+} from "../../../src/fleet/rules/semaphore.js";
 import { prefixEnd, readableText, shownKey, utf8 } from "../api/bytes.js";
 import { inBatches } from "../api/in-batches.js";
 import type { Rights } from "../api/rights.js";

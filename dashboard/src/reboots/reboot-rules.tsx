@@ -5,8 +5,8 @@ import {
   type Group,
   type GroupSettings,
   settingsProblem,
-} from "../../../src/extensions/reboots/rules/group.js";
-import { readIdentity } from "../../../src/extensions/reboots/rules/identity.js";
+} from "../../../src/fleet/rules/group.js";
+import { readIdentity } from "../../../src/fleet/rules/identity.js";
 import { Question } from "../parts/dialog.js";
 import { DialogButton } from "../parts/dialog-button.js";
 import { Notice } from "../parts/states.js";

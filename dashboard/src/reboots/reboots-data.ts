@@ -1,20 +1,16 @@
 /** Groups of machines that reboot one after the other, by the rules of `quorate reboot`. */
-import { lagsOnFullDisk } from "../../../src/diagnosis/trouble-problems.js";
-import { changeStore, type RebootStore } from "../../../src/extensions/reboots/reboot-store.js";
-import { changeSettings, deleteGroup } from "../../../src/extensions/reboots/rules/change-settings.js";
-import {
-  type Group,
-  type GroupSettings,
-  readGroup,
-  readGroups,
-} from "../../../src/extensions/reboots/rules/group.js";
-import { airlockFolder, airlockPrefix } from "../../../src/extensions/reboots/rules/semaphore.js";
-import { returnSlot, type SlotContext } from "../../../src/extensions/reboots/rules/slots.js";
-import { hasWaiters, type MachineStatus, machinesOf } from "../../../src/extensions/reboots/rules/status.js";
-import { readableText, utf8 } from "../api/bytes.js";
+import { lagsOnFullDisk } from "../../../src/base/quorum.js";
+import { clusterStore } from "../../../src/client/recipes/reboots/cluster-store.js";
+import { changeStore } from "../../../src/fleet/reboot-store.js";
+import { changeSettings, deleteGroup } from "../../../src/fleet/rules/change-settings.js";
+import { type Group, type GroupSettings, readGroup, readGroups } from "../../../src/fleet/rules/group.js";
+import type { SlotContext } from "../../../src/fleet/rules/refusals.js";
+import { freeSlot as endReboot } from "../../../src/fleet/rules/returns.js";
+import { airlockFolder, airlockPrefix } from "../../../src/fleet/rules/semaphore.js";
+import { hasWaiters, type MachineStatus, machinesOf } from "../../../src/fleet/rules/status.js";
+import { allInstances } from "../../../src/fleet/survey.js";
 import { client } from "../api/client.js";
 import { loadCluster } from "../api/cluster.js";
-import { range, writeIfSame } from "../api/store.js";
 import { nameOf, votersOf } from "../members/member-text.js";
 
 export interface GroupView {
@@ -28,37 +24,20 @@ interface Reboots {
   readonly problems: readonly string[];
 }
 
-const store: RebootStore = {
-  async read(prefix) {
-    const pairs = await range(utf8(prefix), { prefix: true });
-    return pairs.map((pair) => ({
-      key: readableText(pair.key) ?? "",
-      value: readableText(pair.value) ?? "",
-      modRevision: Number(pair.modRevision),
-    }));
-  },
-  commit: ({ unchanged, writes }) =>
-    writeIfSame(
-      unchanged.map(({ key, modRevision }) => ({ key: utf8(key), modRevision: String(modRevision) })),
-      writes.map(({ key, value }) => ({
-        key: utf8(key),
-        value: value === undefined ? undefined : utf8(value),
-      })),
-    ),
-};
+const store = clusterStore(client);
 
 /** Errors: QuorateClientError. */
 export async function loadReboots(signal: AbortSignal): Promise<Reboots> {
   const pairs = await store.read(airlockPrefix);
   const { groups, problems } = readGroups(pairs);
-  const around = { ...(await surroundings(groups, signal)), pairs };
+  const around = { ...(await surroundings(groups, signal)), pairs, instances: await allInstances(store) };
   return { groups: groups.map((group) => ({ group, machines: machinesOf(group, around) })), problems };
 }
 
 async function surroundings(
   groups: readonly Group[],
   signal: AbortSignal,
-): Promise<Omit<SlotContext, "pairs">> {
+): Promise<Omit<SlotContext, "pairs" | "instances">> {
   const voters = hasWaiters(groups) ? votersOf(await loadCluster(signal)) : [];
   return {
     nowMs: Date.now(),
@@ -77,7 +56,7 @@ async function surroundings(
 export async function freeSlot(name: string, machine: string): Promise<void> {
   await changeStore(store, airlockPrefix, (pairs) => {
     const group = readGroup(name, pairs, undefined);
-    return group === undefined ? { change: undefined } : returnSlot(group, machine, "freed", Date.now());
+    return { change: group && endReboot(group, machine, "freed", Date.now()) };
   });
 }
 

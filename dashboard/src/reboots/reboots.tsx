@@ -1,7 +1,7 @@
 /** Machines that reboot one after the other, in groups. */
 
 import { durationText } from "../../../src/base/text/quantities.js";
-import { airlockPrefix } from "../../../src/extensions/reboots/rules/semaphore.js";
+import { airlockPrefix } from "../../../src/fleet/rules/semaphore.js";
 import { prefixEnd, utf8 } from "../api/bytes.js";
 import { usePolled } from "../api/polled.js";
 import { useRights } from "../api/rights.js";

@@ -2,7 +2,7 @@
 
 import type { KeyRange } from "../../client/bytes.js";
 import type { DowngradeAction, Permission, ResponseHeader, WatchEvent } from "../../client/index.js";
-import type { Service } from "../../client/recipes/index.js";
+import type { ListedService, Service } from "../../client/recipes/index.js";
 import type { HashResult } from "../../core/mvcc/compaction-hash.js";
 import type {
   AlarmResponse,
@@ -125,7 +125,7 @@ export type Printable =
     }
   /** A list for people, and the same as JSON. */
   | ({ readonly kind: "rows"; readonly data: object } & Rows)
-  | { readonly kind: "serviceList"; readonly services: readonly Service[] }
+  | { readonly kind: "serviceList"; readonly services: readonly ListedService[] }
   | { readonly kind: "service"; readonly service: Service };
 
 /** The answer to one operation of a transaction. There is none for a nested transaction, for which the command line has no syntax. */

@@ -3,8 +3,8 @@
 import { hexId } from "../../base/go/format.js";
 import { formatDurationMs } from "../../base/go/values.js";
 import { escapeControls } from "../../base/text/printed-text.js";
-import { bytesText } from "../../base/text/quantities.js";
-import type { Service } from "../../client/recipes/index.js";
+import { bytesText, timestampText } from "../../base/text/quantities.js";
+import type { ListedService, Service } from "../../client/recipes/index.js";
 import type { EndpointStatus, Printable, Rows } from "./printable.js";
 
 /** Returns undefined for an item that is no list. */
@@ -55,12 +55,30 @@ export function rowsOf(item: Printable): Rows | undefined {
     case "rows":
       return item;
     case "serviceList":
-      return serviceRows(item.services);
+      return listedServiceRows(item.services);
     case "service":
       return serviceRows([item.service]);
     default:
       return undefined;
   }
+}
+
+function listedServiceRows(services: readonly ListedService[]): Rows {
+  return {
+    header: ["name", "address", "priority", "weight", "state", "host", "since", "reason"],
+    rows: services.flatMap(({ name, instances, unavailable = [] }) =>
+      [...instances, ...unavailable].map((one) => [
+        name,
+        one.address,
+        ...("state" in one
+          ? ["", "", one.state]
+          : [String(one.priority ?? ""), String(one.weight ?? ""), "healthy"]),
+        one.hostName ?? "",
+        one.sinceMs === undefined ? "" : timestampText(one.sinceMs),
+        "reason" in one ? one.reason : "",
+      ]),
+    ),
+  };
 }
 
 function serviceRows(services: readonly Service[]): Rows {

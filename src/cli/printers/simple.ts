@@ -3,6 +3,7 @@
 import { emptyBytes, zeroByte } from "../../base/bytes.js";
 import { hexId } from "../../base/go/format.js";
 import { escapeControls } from "../../base/text/printed-text.js";
+import { timestampText } from "../../base/text/quantities.js";
 import type { KeyRange } from "../../client/bytes.js";
 import {
   AlarmType,
@@ -11,6 +12,7 @@ import {
   prefixEnd,
   type ResponseHeader,
 } from "../../client/index.js";
+import type { ListedService } from "../../client/recipes/index.js";
 import type { LeaseTimeToLiveResponse } from "../../gen/etcdserver.js";
 import type { KeyValue } from "../../gen/kv.js";
 import { answersOf, type Printable, type Render } from "./printable.js";
@@ -133,12 +135,20 @@ function shortParts(item: Exclude<Printable, { readonly kind: LongKind }>): Uint
       ];
     }
     case "serviceList":
-      return item.services.flatMap(({ name, instances }) =>
-        instances.map((each) => line(escapeControls(`${name} ${each.address}`))),
-      );
+      return item.services.flatMap(serviceLines).map((text) => line(escapeControls(text)));
     case "service":
       return item.service.instances.map((each) => line(escapeControls(each.address)));
   }
+}
+
+function serviceLines({ name, instances, unavailable = [] }: ListedService): readonly string[] {
+  return [
+    ...instances.map(({ address }) => `${name} ${address}`),
+    ...unavailable.map(
+      ({ address, state, hostName, sinceMs, reason }) =>
+        `${name} ${address} ${state} on ${hostName} since ${timestampText(sinceMs)}: ${reason}`,
+    ),
+  ];
 }
 
 function line(text: string): Uint8Array {

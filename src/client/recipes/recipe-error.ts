@@ -16,7 +16,8 @@ export class RecipeError extends Error {
       | "job-failed"
       | "bad-name"
       | "bad-address"
-      | "bad-format",
+      | "bad-format"
+      | "bad-data",
     message: string,
     override readonly cause?: unknown,
   ) {

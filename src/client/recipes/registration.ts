@@ -1,252 +1,216 @@
 /**
- * The entry of a service, kept in the store while the service is well. One loop compares what should be there
- * with what is there. It runs after each check, after a lost lease, and when somebody else changes the entry.
+ * An instance of a service in the store: its entries while it is healthy, and its record all the time. One loop compares what should be there
+ * with what is there. It runs after each check, when its machine drains, after a lost lease, and when somebody else changes a key.
  */
 import { onAbort } from "../../base/async/on-abort.js";
-import { pause, setTimeout } from "../../base/timers.js";
-import { ClosedError, canceledBy } from "../errors.js";
-import {
-  type CallOptions,
-  GrpcCode,
-  isClientError,
-  type KeptLease,
-  put,
-  type QuorateClient,
-  type RequestOp,
-} from "../index.js";
-import type { StoredPair } from "../live/key-store.js";
+import { thisMachine } from "../../fleet/machine-ids.js";
+import { isMachineName } from "../../fleet/rules/identity.js";
+import { instanceKey } from "../../fleet/rules/instances.js";
+import { ClosedError, canceledBy, GrpcCode, unsentError } from "../errors.js";
+import type { CallOptions, KeptLease, QuorateClient } from "../index.js";
+import { isTransient } from "../retry.js";
 import { Wakeup } from "../wakeup.js";
-import { follow } from "./follow.js";
+import { type CheckOptions, HealthCheck } from "./health-check.js";
+import { RecordKeeper } from "./instance-record.js";
+import { KeptKeys, retryPauseMs } from "./kept-keys.js";
+import { MachineDrain } from "./machine-drain.js";
 import type { ServiceDetails } from "./service-entries.js";
 import type { EntryDetails } from "./service-formats.js";
 
 /** An entry outlives a crashed process by this long. Most resolvers then try the next address anyway. */
 export const ttlSecondsDefault = 10;
-const checkIntervalMsDefault = 5_000;
-const checkTimeoutMsDefault = 3_000;
-/**
- * Pause in ms before the next attempt to write the entry. The members take about a second to elect a leader. It also limits how
- * often this process and another program overwrite each other.
- */
-const retryPauseMs = 1_000;
-
-/** If the same lease takes the entry again within this time, it belongs to a program that registers the same address, not to a person. */
-const otherLeaseMsMax = 10_000;
 
 /** `timeoutMs` and `signal` limit only the first check and the first write. */
-export interface RegisterOptions extends ServiceDetails, CallOptions {
+export interface RegisterOptions extends ServiceDetails, CheckOptions, CallOptions {
   /** Seconds after which the entry disappears if this process dies or loses its connection. Default: 10. */
   readonly ttlSeconds?: number | undefined;
-  /**
-   * Resolves if the service is well, and rejects if not. The entry exists only while it resolves. Without a
-   * check, the entry exists until `close()`.
-   */
-  readonly check?: ((signal: AbortSignal) => Promise<unknown>) | undefined;
-  /** Time in ms between two checks. Default: 5,000. */
-  readonly checkIntervalMs?: number | undefined;
-  /** A check that takes longer, in ms, has failed; its signal is aborted. Default: 3,000. */
-  readonly checkTimeoutMs?: number | undefined;
+  /** The name under which this machine asks for a reboot. Default: Zincati's id, from /etc/machine-id, or else the host name. */
+  readonly machine?: string | undefined;
+  /** This machine reboots only while the service has this many healthy instances on others. Default: 1. */
+  readonly minHealthy?: number | undefined;
   /**
    * Called with undefined when the entry was written, and with the reason when it was taken back, was lost,
    * or cannot be written. The same reason is not reported twice in a row.
    */
   readonly onChange?: ((problem: Error | undefined) => void) | undefined;
+  /** Called if the store refuses what lists and reboots need beside the entry. Readers still get it. Default: `process.emitWarning`. */
+  readonly onWarning?: ((warning: Error) => void) | undefined;
 }
 
 /** The options with the TTL that also stands in the entries. */
 type SettledOptions = RegisterOptions & EntryDetails;
 
+interface NewInstance {
+  readonly service: string;
+  readonly address: string;
+  readonly entries: readonly (readonly [key: string, value: string])[];
+}
+
+const drainText = "its machine is about to reboot";
+
 /** An entry that is kept alive. `close()`, or the end of an `await using` block, takes it back. */
 export class Registration implements AsyncDisposable {
   private readonly closing = new AbortController();
+  private readonly health: HealthCheck;
+  private readonly drain: MachineDrain;
+  private readonly entries: KeptKeys;
+  private readonly record: RecordKeeper;
   private lease: KeptLease | undefined;
-  /** What somebody else did to the entry since it was written. */
-  private change: Error | undefined;
-  /** Ends the watches of the entry. */
-  private following = new AbortController();
-  /** The time (`performance.now()`) when this process noticed that the entry had moved to another lease, by the id of that lease. */
-  private readonly otherLeases = new Map<bigint, number>();
   private reported: string | undefined;
-  private work: Promise<void> = Promise.resolve();
-  /** Ends `untilDue`. */
+  private work: Promise<unknown> = Promise.resolve();
+  /** Something has happened since the loop last looked. */
+  private isDue = false;
   private readonly due = new Wakeup();
 
   private constructor(
     private readonly client: QuorateClient,
-    private readonly entries: readonly (readonly [key: string, value: string])[],
+    private readonly instance: NewInstance,
     private readonly options: SettledOptions,
-  ) {}
+  ) {
+    const {
+      machine = thisMachine(),
+      minHealthy = 1,
+      onWarning = (one) => process.emitWarning(one.message),
+    } = options;
+    const { service, address, entries } = instance;
+    const onChange = (): void => this.wake();
+    let hasWarned = false;
+    const warn = (cause: Error): void => {
+      const text = `${service} at ${address} is not listed while unhealthy, or not safe from reboots: ${cause.message}`;
+      if (!hasWarned) onWarning(new Error(text, { cause }));
+      hasWarned = true;
+    };
+    this.health = new HealthCheck(options, this.closing.signal);
+    this.drain = new MachineDrain(client, machine, { onChange, onDenied: warn });
+    this.entries = new KeptKeys(
+      client,
+      entries.map(([key]) => key),
+      onChange,
+    );
+    const recordKey = instanceKey(service.toWellFormed(), machine, address);
+    this.record = new RecordKeeper(new KeptKeys(client, [recordKey], onChange), minHealthy, warn);
+  }
 
-  /** Resolves after the first check, and after the first write if the service is well. */
+  /** Resolves after the first check and the first write. That write may fail unless the service is healthy. */
   static async open(
     client: QuorateClient,
-    entries: readonly (readonly [key: string, value: string])[],
+    instance: NewInstance,
     options: SettledOptions,
     signal: AbortSignal | undefined,
   ): Promise<Registration> {
-    const registration = new Registration(client, entries, options);
-    const stopListening = onAbort(signal, () => registration.closing.abort(signal?.reason));
-    await registration.adjust().finally(stopListening);
-    if (registration.closing.signal.aborted) {
+    checkRegisterOptions(options);
+    const registration = new Registration(client, instance, options);
+    const { closing, health } = registration;
+    try {
+      using _ = { [Symbol.dispose]: onAbort(signal, () => closing.abort(signal?.reason)) };
+      await health.run();
+      await registration.adjust().catch((error: unknown) => {
+        if (health.problem === undefined && !registration.isAnnounced) throw error;
+        registration.wake();
+      });
+      if (closing.signal.aborted) throw canceledBy(signal);
+    } catch (error) {
       await registration.close();
-      throw canceledBy(signal);
+      throw error;
     }
-    registration.work = registration.keep();
+    registration.work = Promise.all([registration.keep(), health.repeat(() => registration.wake())]);
     return registration;
   }
 
   /** True while the entry is in the store, as far as this process knows. */
   get isAnnounced(): boolean {
-    return this.lease !== undefined && !this.lease.lost.aborted && this.change === undefined;
+    return this.entries.have(this.values);
   }
 
   /** Takes the entry back. If the store cannot be reached, the entry disappears after its TTL. */
   async close(): Promise<void> {
     this.closing.abort();
     await this.work;
-    await this.withdraw();
+    this.entries.forget();
+    await this.dropLease();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
 
+  private get values(): readonly string[] {
+    return this.instance.entries.map(([, value]) => value);
+  }
+
+  private wake(): void {
+    this.isDue = true;
+    this.due.wake();
+  }
+
   private async keep(): Promise<void> {
-    let isRetry = false;
-    for (;;) {
-      await this.untilDue(isRetry);
-      if (this.closing.signal.aborted) return;
-      if (this.lease?.lost.aborted === true) {
-        this.report(this.lease.lost.reason as Error);
-        this.lease = undefined;
-      } else if (this.change !== undefined) this.report(this.change);
+    const { signal } = this.closing;
+    for (let isRetry = false; ;) {
+      if (!this.isDue) await this.due.wait(isRetry ? retryPauseMs : Infinity, signal);
+      this.isDue = false;
+      if (signal.aborted) return;
+      const loss = this.lease?.lost.aborted ? (this.lease.lost.reason as Error) : this.entries.change;
+      if (loss !== undefined && this.health.problem === undefined) this.report(loss);
       try {
         await this.adjust();
         isRetry = false;
       } catch (error) {
-        if (this.closing.signal.aborted) return;
-        this.report(error as Error);
+        if (signal.aborted) return;
+        if (!this.isAnnounced) this.report(this.health.problem ?? (error as Error));
         // Nothing can be written through a client that was closed.
-        if (error instanceof ClosedError) return;
+        if (error instanceof ClosedError) return this.closing.abort();
         isRetry = true;
       }
     }
   }
 
-  /** Waits for the next check, the loss of the lease, a change of the entry, or `close()`. */
-  private async untilDue(isRetry: boolean): Promise<void> {
-    const { check, checkIntervalMs = checkIntervalMsDefault } = this.options;
-    const { signal } = this.closing;
-    if (isRetry) return this.due.wait(retryPauseMs, signal);
-    // A loss may have happened while nobody waited.
-    if (this.lease !== undefined && !this.isAnnounced) return;
-    await this.due.wait(check === undefined ? Infinity : checkIntervalMs, signal);
-  }
-
-  /** Checks the service, then writes the entry or takes it back. */
+  /** The record follows the entries, because a machine is told to reboot when its records say that the entries are gone. */
   private async adjust(): Promise<void> {
-    const problem = await this.check();
-    if (this.closing.signal.aborted) return;
-    if (problem !== undefined) {
-      await this.withdraw();
-      this.report(problem);
-    } else if (!this.isAnnounced) {
-      await this.announce();
+    const { signal } = this.closing;
+    if (signal.aborted) return;
+    const { problem, cause } = this.health;
+    if (problem !== undefined) await this.withdraw(problem);
+    await this.drain.start(signal);
+    const isDraining = problem === undefined && this.drain.isOn;
+    if (isDraining) await this.withdraw(new Error(drainText));
+    else if (problem === undefined && !this.isAnnounced) {
+      await this.entries.write(this.values, await this.ownLease(), signal);
       this.report(undefined);
     }
+    const state = problem !== undefined ? "unhealthy" : isDraining ? "draining" : "healthy";
+    const reason = isDraining ? drainText : ((cause ?? problem)?.message ?? "");
+    await this.record.update({ state, reason }, await this.ownLease(), signal);
   }
 
-  private async check(): Promise<Error | undefined> {
-    const { check, checkTimeoutMs = checkTimeoutMsDefault } = this.options;
-    if (check === undefined) return undefined;
-    const stop = new AbortController();
-    const abort = (): void => stop.abort();
-    this.closing.signal.addEventListener("abort", abort);
-    const timer = setTimeout(abort, checkTimeoutMs);
-    // The check may ignore its signal, so the time limit does not depend on it.
-    const tooLong = new Promise<never>((_, reject) => {
-      const late = new Error(`the check took longer than ${checkTimeoutMs} ms`);
-      stop.signal.addEventListener("abort", () => reject(late));
-    });
+  /** If the entries cannot be deleted, or a write of them may still arrive, they end with their lease. */
+  private async withdraw(why: Error): Promise<void> {
+    const mayReturn = this.entries.isInDoubt;
     try {
-      await Promise.race([tooLong, check(stop.signal)]);
-      return undefined;
+      await this.entries.remove(this.closing.signal);
+      if (mayReturn) await this.dropLease();
     } catch (error) {
-      return error instanceof Error ? error : new Error(String(error));
+      await this.dropLease();
+      if (isTransient(error, "stream")) throw error;
+      this.entries.forget();
     } finally {
-      clearTimeout(timer);
-      this.closing.signal.removeEventListener("abort", abort);
+      this.report(why);
     }
   }
 
-  /** Writes the keys, if necessary with a new lease. An older one can end later without harm: the keys left it. */
-  private async announce(): Promise<void> {
-    this.following.abort();
-    const { signal } = this.closing;
-    const lease = this.lease ?? (await this.client.leases.keep(this.options.ttlSeconds, { signal }));
-    const writes: RequestOp[] = this.entries.map(([key, value]) => put(key, value, { lease: lease.id }));
-    try {
-      const { header } = await this.client
-        .txn()
-        .then(...writes)
-        .commit({ signal });
-      this.change = undefined;
-      this.following = new AbortController();
-      const options = { revision: header.revision, signal: this.following.signal };
-      for (const [key] of this.entries) void this.follow(key, lease, options);
-    } catch (error) {
-      if (lease !== this.lease) await lease[Symbol.asyncDispose]();
-      throw error;
-    }
-    if (lease !== this.lease) lease.lost.addEventListener("abort", () => this.due.wake());
-    this.lease = lease;
-  }
-
-  /**
-   * Waits until somebody deletes a key of the entry, overwrites it or moves it to another lease. Then the entry is written again.
-   * If the same lease takes the key again soon, another program registers the same address, for example the successor of this one.
-   * Then the key stays with that lease until it is deleted.
-   */
-  private async follow(
-    key: string,
-    lease: KeptLease,
-    options: { readonly revision: bigint; readonly signal: AbortSignal },
-  ): Promise<void> {
-    let text = `somebody deleted ${key}`;
-    try {
-      for await (const pair of changesOf(this.client, key, lease.id, options)) {
-        if (pair === undefined) {
-          // If the lease is gone too, the entry needs a new one. The next renewal would show it later.
-          const left = await this.client.leases.timeToLive(lease.id).catch(() => undefined);
-          if (left !== undefined && left.TTL < 0n) return lease.isGone();
-          break;
-        }
-        const otherLease = pair.lease ?? 0n;
-        const nowMs = performance.now();
-        for (const [id, atMs] of this.otherLeases)
-          if (nowMs - atMs >= otherLeaseMsMax) this.otherLeases.delete(id);
-        if (this.otherLeases.has(otherLease)) continue;
-        if (otherLease !== 0n && otherLease !== lease.id) this.otherLeases.set(otherLease, nowMs);
-        text = `somebody overwrote ${key}`;
-        await pause(retryPauseMs);
-        break;
-      }
-    } catch (error) {
-      // Whoever may only write cannot notice changes.
-      if (isClientError(error, GrpcCode.PermissionDenied)) return;
-      text = (error as Error).message;
-      await pause(retryPauseMs);
-    }
-    if (options.signal.aborted) return;
-    this.change = new Error(text);
-    this.due.wake();
-  }
-
-  private async withdraw(): Promise<void> {
-    const { lease } = this;
-    this.following.abort();
-    this.change = undefined;
+  private async ownLease(): Promise<KeptLease> {
+    if (this.lease?.lost.aborted === false) return this.lease;
+    const { ttlSeconds } = this.options;
     this.lease = undefined;
+    const lease = await this.client.leases.keep(ttlSeconds, { signal: this.closing.signal });
+    lease.lost.addEventListener("abort", () => lease === this.lease && this.wake());
+    this.lease = lease;
+    return lease;
+  }
+
+  private async dropLease(): Promise<void> {
+    const { lease } = this;
+    this.lease = undefined;
+    this.record.keys.forget();
     await lease?.[Symbol.asyncDispose]();
   }
 
@@ -258,19 +222,21 @@ export class Registration implements AsyncDisposable {
   }
 }
 
-/** Yields the pair after each change of a key that was written at `revision`, and undefined when it is missing. */
-async function* changesOf(
-  client: QuorateClient,
-  key: string,
-  lease: bigint,
-  { revision, signal }: { readonly revision: bigint; readonly signal: AbortSignal },
-): AsyncGenerator<StoredPair | undefined, void, undefined> {
-  let last: Pick<StoredPair, "revision" | "lease"> = { revision, lease };
-  for await (const { kind, store, changes } of follow(client, key, { signal })) {
-    const pairs = kind === "read" ? [store.all()[0]?.pair] : changes.map(({ pair }) => pair);
-    for (const pair of pairs) {
-      if (pair?.revision !== last.revision || pair.lease !== last.lease) yield pair;
-      last = pair ?? last;
-    }
+/** Errors: `QuorateClientError` InvalidArgument. */
+function checkRegisterOptions(options: RegisterOptions): void {
+  const refuse = (text: string): never => {
+    throw unsentError(GrpcCode.InvalidArgument, text);
+  };
+  for (const [name, least] of [
+    ["checkFailures", 1],
+    ["checkPasses", 1],
+    ["minHealthy", 0],
+  ] as const) {
+    const value = options[name] ?? least;
+    if (!Number.isSafeInteger(value) || value < least)
+      refuse(`${name} must be a whole number from ${least} on`);
   }
+  const { machine } = options;
+  if (machine !== undefined && !(typeof machine === "string" && isMachineName(machine)))
+    refuse("machine must be a name of 1 to 256 characters");
 }

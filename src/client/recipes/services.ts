@@ -1,10 +1,12 @@
 /** Services by name: programs register where they are, others find them and follow the changes. */
 
 import { utf8Text } from "../../base/bytes.js";
+import type { KeySpan } from "../../base/collections/key-interval.js";
 import { pause } from "../../base/timers.js";
 import { checkLeaseOptions, checkOptions, readOptionsOf } from "../check-options.js";
 import type { CallOptions, ConnectionListener, KeyValue, QuorateClient } from "../index.js";
 import { CopyChanges } from "./copy-changes.js";
+import { namingKeys } from "./denied-keys.js";
 import type { WaitOptions } from "./queue-key.js";
 import { type RegisterOptions, Registration, ttlSecondsDefault } from "./registration.js";
 import { readPatiently } from "./retries.js";
@@ -17,6 +19,7 @@ import {
   type ServiceFormatName,
   serviceFormats,
 } from "./service-formats.js";
+import { type ListedService, listServices, mergeEntries, type ServiceInstance } from "./service-list.js";
 import { withWaitLimit } from "./wait-limit.js";
 
 export interface ServicesOptions extends FormatOptions {
@@ -27,17 +30,8 @@ export interface ServicesOptions extends FormatOptions {
   readonly formats?: readonly ServiceFormatName[] | undefined;
   /** Called with the key of an entry that cannot be read. It is left out. */
   readonly onUnreadable?: ((key: string) => void) | undefined;
-}
-
-/** One address of a service, with the details of its entries. */
-export interface ServiceInstance extends FoundEntry {
-  /** `host:port`, or only the host if `port` is 0. */
-  readonly address: string;
-}
-
-export interface Service {
-  readonly name: string;
-  readonly instances: readonly ServiceInstance[];
+  /** @internal The keys that the user may read, for a list. A command knows its user's name, and a client does not. */
+  readonly readableKeys?: (() => Promise<readonly KeySpan[]>) | undefined;
 }
 
 /** Keys where entries of one service can be. */
@@ -80,7 +74,8 @@ export class Services {
     const parsed = parseAddress(address);
     const settled = { ...options, ttlSeconds: options.ttlSeconds ?? ttlSecondsDefault };
     const entries = this.formats.map((format) => format.entry(name, parsed, settled));
-    return withWaitLimit(options, (signal) => Registration.open(this.client, entries, settled, signal));
+    const instance = { service: name, address: addressText(parsed), entries };
+    return withWaitLimit(options, (signal) => Registration.open(this.client, instance, settled, signal));
   }
 
   /**
@@ -91,7 +86,7 @@ export class Services {
     const read = readOptionsOf(options, "services.resolve");
     const found = await Promise.all(
       this.selectorsOf(name).map(async ({ format, key, prefix }) => {
-        const { kvs } = await readPatiently(this.client, key, { ...read, prefix });
+        const { kvs } = await namingKeys("read", [key], readPatiently(this.client, key, { ...read, prefix }));
         return kvs.map((kv) => readEntry(format, kv, this.options.onUnreadable));
       }),
     );
@@ -111,12 +106,17 @@ export class Services {
     const { signal, timeoutMs, onConnectionChange } = options;
     const selectors = this.selectorsOf(name);
     // It waits for the end of an election, and a copy does not.
-    await readPatiently(this.client, selectors[0]!.key, { countOnly: true, timeoutMs, signal });
+    const first = selectors[0]!.key;
+    await namingKeys(
+      "read",
+      [first],
+      readPatiently(this.client, first, { countOnly: true, timeoutMs, signal }),
+    );
     const opening = selectors.map(({ format, key, prefix }, position) => {
       // All copies are cut off together, so one report is enough.
       const listener = position === 0 ? { onConnectionChange } : {};
       const decode = (text: string): LiveEntry => tryRead(format, text);
-      return this.client.live(key, { prefix, decode, signal, ...listener });
+      return namingKeys("read", [key], this.client.live(key, { prefix, decode, signal, ...listener }));
     });
     try {
       const copies = await Promise.all(opening);
@@ -144,26 +144,14 @@ export class Services {
   }
 
   /**
-   * Lists the services whose name begins with `start`, sorted. The format grpc has no prefix of its own in the
-   * store, so it is searched only if `start` is not empty. Errors: `QuorateClientError`.
+   * Lists the services whose name begins with `start`, sorted, also with the instances that readers do not get. The format grpc has no prefix of
+   * its own in the store, so it is searched only if `start` is not empty. A user who may not read all of them gets the service of exactly that
+   * name. Errors: `QuorateClientError`.
    */
-  async list(start = "", options: CallOptions = {}): Promise<readonly Service[]> {
+  async list(start = "", options: CallOptions = {}): Promise<readonly ListedService[]> {
     const read = readOptionsOf(options, "services.list");
-    const services = new Map<string, FoundEntry[]>();
-    for (const format of this.formats) {
-      const selector = format.root(start);
-      if (selector === undefined) continue;
-      const { kvs } = await this.client.kv.get(selector.key, { ...read, prefix: selector.prefix });
-      for (const kv of kvs) {
-        const name = format.nameOf(utf8Text(kv.key));
-        // Other keys may begin with the same text, so one that cannot be read is no mistake here.
-        const entry = name.startsWith(start) ? readEntry(format, kv, undefined) : undefined;
-        if (entry !== undefined) services.getOrInsert(name, []).push(entry);
-      }
-    }
-    return [...services]
-      .map(([name, found]) => ({ name, instances: merge(found) }))
-      .sort((a, b) => (a.name < b.name ? -1 : 1));
+    const { client, formats } = this;
+    return listServices(start, { client, formats, read, readableKeys: this.options.readableKeys });
   }
 
   private checkName(name: string): void {
@@ -201,13 +189,9 @@ function readEntry(
   return undefined;
 }
 
-/** One instance for each address, with the details of all its entries, sorted by address. */
+/** One instance for each address. */
 function merge(entries: Iterable<LiveEntry>): readonly ServiceInstance[] {
-  const byAddress = new Map<string, ServiceInstance>();
-  for (const entry of entries) {
-    if (entry === undefined || entry === "unreadable") continue;
-    const address = addressText(entry);
-    byAddress.set(address, { ...byAddress.get(address), ...entry, address });
-  }
-  return [...byAddress.values()].sort((a, b) => (a.address < b.address ? -1 : 1));
+  return mergeEntries(
+    Iterator.from(entries).filter((entry) => entry !== undefined && entry !== "unreadable"),
+  );
 }

@@ -19,7 +19,7 @@ export const clients: Extension = {
     flags: [
       switchFlag(
         "metrics-name-clients",
-        "Name stuck watchers, and the users and prefixes that have a limit, in /metrics, which needs no login. Not in etcd.",
+        "Name stuck watchers, unhealthy services and their hosts, and the users and prefixes that have a limit, in /metrics, which needs no login. Not in etcd.",
       ),
     ],
   },

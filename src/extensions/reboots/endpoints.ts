@@ -3,17 +3,17 @@
 import { isStoreError, StoreError } from "../../base/etcd/errors.js";
 import { counter } from "../../base/etcd/metric-catalogue.js";
 import type { Logger } from "../../base/logger.js";
+import { rebootLimits } from "../../fleet/limits.js";
+import { ConflictError } from "../../fleet/reboot-store.js";
+import { type ClientIdentity, readIdentity } from "../../fleet/rules/identity.js";
+import type { Refusal } from "../../fleet/rules/refusals.js";
+import { RebootDataError } from "../../fleet/rules/semaphore.js";
 import { respond } from "../../http2/http/respond.js";
 import type { ErrorMapper } from "../../http2/rpc.js";
 import type { HttpRequest, HttpResponse } from "../../http2/server/server-contract.js";
 import type { Endpoint } from "../../net/api/http/health.js";
 import type { ExtensionContext } from "../../server/extension.js";
 import { type FleetLock, type IsCallerWaiting, UnknownGroupError } from "./fleet-lock.js";
-import { rebootLimits } from "./limits.js";
-import { ConflictError } from "./reboot-store.js";
-import { type ClientIdentity, readIdentity } from "./rules/identity.js";
-import { RebootDataError } from "./rules/semaphore.js";
-import type { Refusal } from "./rules/slots.js";
 
 type SlotAction = (identity: ClientIdentity, isAsked: IsCallerWaiting) => Promise<Refusal | undefined>;
 
@@ -29,6 +29,8 @@ const refusalKinds: Readonly<Record<Refusal["reason"], string>> = {
   window: "failed_lock_outside_window",
   quorum: "failed_lock_store_quorum",
   unknown: "failed_lock_store_quorum",
+  minimum: "failed_lock_service",
+  recovery: "failed_lock_service",
 };
 
 export const requestMetrics = {

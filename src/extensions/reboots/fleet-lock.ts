@@ -1,22 +1,23 @@
 /**
- * FleetLock: machines ask before they reboot, and report when they are back. The rules are in reboot/rules/. Requests have no
+ * FleetLock: machines ask before they reboot, and report when they are back. The rules are in src/fleet. Requests have no
  * user, so they act as the one of --fleetlock-user. While authentication is on, they are refused without it.
  */
 
 import type { MemberId } from "../../base/brand.js";
 import { storeError } from "../../base/etcd/errors.js";
 import type { LinkedMember } from "../../base/quorum.js";
-import { anonymous, type Caller, ownServer } from "../../core/auth/caller.js";
+import { pause } from "../../base/timers.js";
+import { anonymous, type Caller } from "../../core/auth/caller.js";
+import { type LockSite, requestSlot, returnSlot } from "../../fleet/lock.js";
+import { type Group, heldSinceMs, readGroup } from "../../fleet/rules/group.js";
+import type { ClientIdentity } from "../../fleet/rules/identity.js";
+import { mayRunMember, type Voter } from "../../fleet/rules/quorum.js";
+import type { Refusal } from "../../fleet/rules/refusals.js";
+import type { Plan } from "../../fleet/rules/slots.js";
 import { formatId } from "../../member/cluster/ids.js";
 import type { Member } from "../../member/contract.js";
 import type { MemberExtensionContext } from "../../server/extension.js";
-import { fetchPairs, memberRebootStore, readOwn, readPairs } from "./member-store.js";
-import { changeStore, type RebootStore, takeOnceRecorded } from "./reboot-store.js";
-import { type Group, heldSinceMs, keysOf, type Pair, readGroup } from "./rules/group.js";
-import type { ClientIdentity } from "./rules/identity.js";
-import { mayRunMember, quorumPrefix, type Voter } from "./rules/quorum.js";
-import { airlockFolder, airlockPrefix } from "./rules/semaphore.js";
-import { type Refusal, returnSlot, type SlotContext, takeSlot } from "./rules/slots.js";
+import { memberRebootStore } from "./member-store.js";
 import type { RebootSettings } from "./settings.js";
 
 type FleetLockOptions = Pick<RebootSettings, "groups" | "user">;
@@ -34,6 +35,7 @@ const source = "api/fleetlock";
 
 export class FleetLock {
   private readonly ages = new HeldAges();
+  private readonly closing = new AbortController();
 
   constructor(
     private readonly options: FleetLockOptions,
@@ -41,78 +43,68 @@ export class FleetLock {
   ) {}
 
   /**
-   * Takes a slot, or finds that the machine has one. Returns the reason if it gets none. Errors: UnknownGroupError,
-   * RebootDataError, ConflictError, StoreError.
+   * Takes a slot, or finds that the machine has one, and drains the machine. Returns the reason if it must not reboot. Errors:
+   * UnknownGroupError, RebootDataError, ConflictError, StoreError.
    */
-  async take({ id, group: name }: ClientIdentity, isAsked: IsCallerWaiting): Promise<Refusal | undefined> {
-    const { clock, logger } = this.deps;
-    const { refusal, expired, change } = await takeOnceRecorded(async () => {
-      const links = await this.fetchSurroundings(id);
-      return changeStore(this.store(isAsked), airlockFolder(name), (pairs) => {
-        checkAsked(isAsked);
-        const group = this.group(name, pairs);
-        this.ages.observe(group, clock.monotonicMs());
-        return takeSlot(group, id, this.surroundings(name, id, links));
-      });
-    });
-    for (const old of expired)
-      logger.warn(source, "took the slot of a machine that did not come back", { group: name, machine: old });
-    if (refusal !== undefined)
-      logger.debug(source, "a machine has to wait", { group: name, machine: id, reason: refusal.text });
-    else if (change !== undefined) logger.info(source, "a machine may reboot", { group: name, machine: id });
-    return refusal;
+  async take({ id, group }: ClientIdentity, isAsked: IsCallerWaiting): Promise<Refusal | undefined> {
+    const { logger } = this.deps;
+    const fields = { group, machine: id };
+    // A drain ends also without its caller, whose time limit may be shorter. Its next request is then answered at once.
+    let isDraining = false;
+    const onPlan = ({ change, refusal, next, expired = [] }: Plan): void => {
+      isDraining = next === "drain";
+      for (const machine of expired)
+        logger.warn(source, "took the slot of a machine that did not come back", { group, machine });
+      if (refusal !== undefined)
+        logger.debug(source, "a machine has to wait", { ...fields, reason: refusal.text });
+      else if (change !== undefined && next !== "ask again")
+        logger.info(source, isDraining ? "a machine drains" : "a machine may reboot", fields);
+    };
+    const site = this.site(group, () => isDraining || isAsked());
+    return requestSlot(site, { machine: id, ignores: [], checkAsked: () => checkAsked(isAsked), onPlan });
   }
 
-  /** Gives the slot back. It is no error if the machine has none. Errors: those of `take`. */
-  async return({ id, group: name }: ClientIdentity, isAsked: IsCallerWaiting): Promise<void> {
-    const { clock, logger } = this.deps;
-    const { change } = await changeStore(this.store(isAsked), airlockFolder(name), (pairs) => {
-      checkAsked(isAsked);
-      return returnSlot(this.group(name, pairs), id, "returned", clock.nowMs());
-    });
-    if (change !== undefined) logger.info(source, "a machine is back", { group: name, machine: id });
+  /** The machine has started. It is no error if it has no slot. Errors: those of `take`. */
+  async return({ id, group }: ClientIdentity, isAsked: IsCallerWaiting): Promise<void> {
+    const { wasHolder, shortfalls } = await returnSlot(this.site(group, isAsked), id);
+    const awaited = shortfalls.length > 0 && { "waits-for": shortfalls.map(({ service }) => service).join() };
+    if (wasHolder) this.deps.logger.info(source, "a machine is back", { group, machine: id, ...awaited });
   }
 
-  private store(isAsked: IsCallerWaiting): RebootStore {
-    const { member } = this.deps;
+  /** Ends the requests that wait for a drain. Their machines ask another member. */
+  close(): void {
+    this.closing.abort();
+  }
+
+  private site(name: string, isAsked: IsCallerWaiting): LockSite {
+    const { member, clock } = this.deps;
     const call = {
       get cancelled() {
         return !isAsked();
       },
     };
-    return memberRebootStore(member, () => ({ ...fleetLockCaller(this.options.user, member), call }));
-  }
-
-  private group(name: string, pairs: readonly Pair[]): Group {
-    const group = readGroup(name, pairs, this.options.groups.get(name));
-    if (group === undefined) throw new UnknownGroupError(`unknown group ${JSON.stringify(name)}`);
-    return group;
-  }
-
-  /** Updates the local state for a decision about `machine`. Surveys the links only if that machine may run a member. */
-  private async fetchSurroundings(machine: string): Promise<Links> {
-    const { member } = this.deps;
-    await fetchPairs(member, quorumPrefix);
-    const machines = readOwn((caller) => readPairs(member, quorumPrefix, caller));
-    if (!mayRunMember(machine, votersOf(member, []), machines)) return [];
-    const links = await member.cluster.surveyLinks();
-    await fetchPairs(member, airlockPrefix, keysOf.semaphores);
-    return links;
-  }
-
-  /** Other groups matter only to a machine that may run a member. */
-  private surroundings(group: string, machine: string, links: Links): SlotContext {
-    const { clock, member } = this.deps;
-    const nowMs = clock.monotonicMs();
-    const voters = votersOf(member, links);
-    const machines = readPairs(member, quorumPrefix, ownServer);
+    // One decision sees one age.
+    let seenMs = 0;
     return {
-      nowMs: clock.nowMs(),
-      pairs: mayRunMember(machine, voters, machines)
-        ? readPairs(member, airlockPrefix, ownServer, keysOf.semaphores)
-        : machines,
-      voters,
-      heldForMs: (id) => this.ages.heldForMs(group, id, nowMs),
+      store: memberRebootStore(member, name, () => ({ ...fleetLockCaller(this.options.user, member), call })),
+      group: (pairs) => {
+        checkAsked(isAsked);
+        const group = readGroup(name, pairs, this.options.groups.get(name));
+        if (group === undefined) throw new UnknownGroupError(`unknown group ${JSON.stringify(name)}`);
+        seenMs = clock.monotonicMs();
+        this.ages.observe(group, seenMs);
+        return group;
+      },
+      nowMs: () => clock.nowMs(),
+      heldForMs: (id) => this.ages.heldForMs(name, id, seenMs),
+      voters: async (machine, pairs) => {
+        const mayMatter = mayRunMember(machine, votersOf(member, []), pairs);
+        return votersOf(member, mayMatter ? await member.cluster.surveyLinks() : []);
+      },
+      pause: async (ms) => {
+        await pause(ms, this.closing.signal);
+        if (this.closing.signal.aborted) throw storeError("Stopped");
+      },
     };
   }
 }

@@ -1,11 +1,11 @@
 /** The flags for reboots of machines. */
 
 import { type FlagGroup, listFlag, textFlag, urlsFlag } from "../../base/flags/flag-spec.js";
+import { rebootLimits } from "../../fleet/limits.js";
+import { readMachineIds } from "../../fleet/machine-ids.js";
 import { ConfigError } from "../../server/flags/config-error.js";
 import type { MemberSettings } from "../../server/flags/member-settings.js";
 import { checkListenUrls, type ServerUrl, usesTls } from "../../server/flags/urls.js";
-import { rebootLimits } from "./limits.js";
-import { readMachineIds } from "./machine-ids.js";
 
 export interface RebootSettings {
   /** Slots by group, from --fleetlock-groups. They count until the group is in the store (upkeep.ts). */
@@ -16,6 +16,8 @@ export interface RebootSettings {
   readonly machineId: string;
   /** URLs that serve only FleetLock. */
   readonly listenUrls: readonly ServerUrl[];
+  /** True if metrics may name services and hosts. */
+  readonly showsNames: boolean;
 }
 
 export const rebootFlags: FlagGroup = {
@@ -52,6 +54,7 @@ export function readRebootSettings(values: MemberSettings): RebootSettings {
     user: values.text("fleetlock-user"),
     machineId: values.text("fleetlock-machine-id") || (readMachineIds()?.zincati ?? ""),
     listenUrls,
+    showsNames: values.bool("metrics-name-clients"),
   };
 }
 

@@ -2,7 +2,8 @@
  * What a member does for reboot groups without a request:
  *
  * - It brings the groups of --fleetlock-groups into the store, once after its start. So airlock and the commands see them.
- * - It writes down on which machine it runs, so that the lock keeps the store's quorum (extensions/reboots/rules/quorum.ts).
+ * - It writes down on which machine it runs, so that the lock keeps the store's quorum (fleet/rules/quorum.ts).
+ * - As the leader, it frees the slot of a machine whose services are healthy again.
  * - It logs machines that did not come back.
  *
  * It writes as the member itself, so it needs no user. In a cluster without groups, it reads and writes nothing.
@@ -10,16 +11,24 @@
 
 import { isStoreError, StoreError } from "../../base/etcd/errors.js";
 import { ownServer } from "../../core/auth/caller.js";
+import { rebootLimits } from "../../fleet/limits.js";
+import { endReboots, nextEnd } from "../../fleet/lock.js";
+import { ConflictError, changeStore } from "../../fleet/reboot-store.js";
+import { changeSlots } from "../../fleet/rules/change.js";
+import { type Group, heldSinceMs, keysOf, readGroup, readGroups } from "../../fleet/rules/group.js";
+import { machineKey } from "../../fleet/rules/quorum.js";
+import { overdueHolders, roundedDuration } from "../../fleet/rules/refusals.js";
+import {
+  airlockFolder,
+  airlockPrefix,
+  groupOfKey,
+  type Pair,
+  RebootDataError,
+} from "../../fleet/rules/semaphore.js";
 import { formatId } from "../../member/cluster/ids.js";
 import { repeat } from "../../member/timers/repeat.js";
 import type { MemberExtensionContext } from "../../server/extension.js";
-import { rebootLimits } from "./limits.js";
-import { fetchPairs, memberRebootStore, readOwn, readPairs } from "./member-store.js";
-import { ConflictError, changeStore, type RebootStore } from "./reboot-store.js";
-import { type Group, heldSinceMs, keysOf, type Pair, readGroup, readGroups } from "./rules/group.js";
-import { machineKey } from "./rules/quorum.js";
-import { airlockFolder, airlockPrefix, groupOfKey, RebootDataError } from "./rules/semaphore.js";
-import { changeSlots, overdueHolders, roundedDuration } from "./rules/slots.js";
+import { commitAs, fetchPairs, memberRebootStore, readOwn, readPairs } from "./member-store.js";
 import type { RebootSettings } from "./settings.js";
 
 const source = "api/fleetlock";
@@ -33,7 +42,6 @@ interface StoredGroups {
 
 export class RebootUpkeep {
   private stored: StoredGroups | undefined;
-  private readonly store: RebootStore;
   /** Groups of the flag that are not in the store yet. */
   private readonly flagGroups: Map<string, number>;
   /** Each machine is logged once for each slot that it takes. */
@@ -46,7 +54,6 @@ export class RebootUpkeep {
     private readonly deps: MemberExtensionContext,
   ) {
     this.flagGroups = new Map(options.groups);
-    this.store = memberRebootStore(deps.member, () => ownServer);
   }
 
   /** Call the result to end it. */
@@ -65,6 +72,20 @@ export class RebootUpkeep {
       await this.attempt("record the machine of this member", () => this.writeMachine(pairs));
     for (const [name, slots] of this.flagGroups)
       await this.attempt(`create the reboot group ${name}`, () => this.bringGroup(name, slots));
+    const { cluster, memberId } = this.deps.member;
+    for (const group of groups)
+      if (group.reboots.length > 0 && cluster.leader === memberId)
+        await this.attempt(`end the reboots of the group ${group.name}`, () => this.endReboots(group, pairs));
+  }
+
+  /** It asks the other members only if its own state shows a reboot that is over. */
+  private async endReboots(group: Group, pairs: readonly Pair[]): Promise<void> {
+    const site = {
+      store: memberRebootStore(this.deps.member, group.name, () => ownServer),
+      group: (newest: readonly Pair[]) => readGroup(group.name, newest, 0)!,
+      nowMs: () => this.deps.clock.nowMs(),
+    };
+    if ((await nextEnd(site, group, pairs)) !== undefined) await endReboots(site);
   }
 
   /** A write fails without a leader, at a limit, in a full store, or on a damaged key. The next look tries again. */
@@ -94,7 +115,8 @@ export class RebootUpkeep {
 
   /** Slots that a command has set count before those of the flag. */
   private async bringGroup(name: string, flagSlots: number): Promise<void> {
-    const { change } = await changeStore(this.store, airlockFolder(name), (pairs) => {
+    const store = memberRebootStore(this.deps.member, name, () => ownServer);
+    const { change } = await changeStore(store, airlockFolder(name), (pairs) => {
       const group = readGroup(name, pairs, flagSlots)!;
       const slots = group.settings.slots ?? flagSlots;
       const isCurrent = group.storedSlots === slots;
@@ -113,7 +135,7 @@ export class RebootUpkeep {
       throw new RebootDataError("there is no /etc/machine-id; in a container, mount the host's");
     if (machineId === "" || recorded === machineId) return;
     const write = (value: string | undefined) =>
-      this.store.commit({ unchanged: [], writes: [{ key, value }] });
+      commitAs(this.deps.member, { unchanged: [], writes: [{ key, value }] }, () => ownServer);
     // A limit may refuse the new record, and a wrong one is worse than none.
     if (recorded !== undefined) await write(undefined);
     await write(machineId);

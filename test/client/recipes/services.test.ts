@@ -7,6 +7,7 @@ import {
   Services,
   type ServicesOptions,
 } from "../../../src/client/recipes/index.js";
+import { servicesPrefix } from "../../../src/fleet/rules/instances.js";
 import { forAllTests } from "../../support/vitest/fixtures.js";
 import { startProxy } from "../breaking-proxy.js";
 import { etcdVersion, startEtcd } from "../real-etcd.js";
@@ -65,10 +66,13 @@ describe.skipIf(etcdVersion === undefined)(`services${reason}`, () => {
     name = `shop${count++}`;
   });
 
+  /** The keys that readers get. */
   const stored = async (): Promise<Record<string, string>> => {
     const { kvs } = await client.kv.get("\0", { rangeEnd: "\0" });
     const pairs = kvs.map(({ key, value }) => [Buffer.from(key).toString(), Buffer.from(value).toString()]);
-    return Object.fromEntries(pairs.filter(([key]) => key!.includes(name)));
+    return Object.fromEntries(
+      pairs.filter(([key]) => key!.includes(name) && !key!.startsWith(servicesPrefix)),
+    );
   };
   const addresses = (instances: readonly ServiceInstance[]): string[] =>
     instances.map((each) => each.address);

@@ -2,8 +2,8 @@
 import { setTimeout } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { connect, type QuorateClient } from "../../../src/client/index.js";
-import { machinesPrefix } from "../../../src/extensions/reboots/rules/quorum.js";
-import { airlockKey, locksmithKey } from "../../../src/extensions/reboots/rules/semaphore.js";
+import { machinesPrefix } from "../../../src/fleet/rules/quorum.js";
+import { airlockKey, locksmithKey } from "../../../src/fleet/rules/semaphore.js";
 import { airlockStep } from "../../support/clients/airlock-steps.js";
 import {
   type FleetLockAnswer,

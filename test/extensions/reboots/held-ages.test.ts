@@ -1,7 +1,7 @@
 /** If these ages are too high, a machine that is rebooting loses its slot to another one. */
 import { expect, test } from "vitest";
 import { HeldAges } from "../../../src/extensions/reboots/fleet-lock.js";
-import { RebootingFleet } from "./rebooting-fleet.js";
+import { RebootingFleet } from "../../fleet/rebooting-fleet.js";
 
 test("an age begins when this member first sees a slot, and again when the machine takes a new one", () => {
   const fleet = new RebootingFleet();

@@ -1,6 +1,6 @@
 /** If these fail, a machine is told to reboot although that costs the store its quorum, or a member hides why it cannot know. */
 import { expect, onTestFinished, test } from "vitest";
-import { machinesPrefix } from "../../../src/extensions/reboots/rules/quorum.js";
+import { machinesPrefix } from "../../../src/fleet/rules/quorum.js";
 import { planMembers } from "../../advice/members.js";
 import { fleetLock } from "../../support/clients/fleet-lock-client.js";
 import { run } from "../../support/fakes/fake-host.js";

@@ -3,28 +3,24 @@
 import { durationFlag, intFlag, listFlag, switchFlag, textFlag } from "../../../base/flags/flag-spec.js";
 import type { FlagValues } from "../../../base/flags/flag-values.js";
 import { formatDurationMs } from "../../../base/go/values.js";
-import { changeSettings, deleteGroup } from "../../../extensions/reboots/rules/change-settings.js";
+import { clusterStore } from "../../../client/recipes/reboots/cluster-store.js";
+import { groupNamed } from "../../../client/recipes/reboots/reboot-lock.js";
+import { changeSettings, deleteGroup } from "../../../fleet/rules/change-settings.js";
 import {
+  defaultGroup,
   defaultSettings,
   type Group,
   type GroupSettings,
   readGroup,
   readGroups,
   settingsProblem,
-} from "../../../extensions/reboots/rules/group.js";
-import { readIdentity } from "../../../extensions/reboots/rules/identity.js";
-import { changeLocksmith, readLocksmith } from "../../../extensions/reboots/rules/locksmith.js";
-import { airlockFolder, locksmithPrefix } from "../../../extensions/reboots/rules/semaphore.js";
+} from "../../../fleet/rules/group.js";
+import { readIdentity } from "../../../fleet/rules/identity.js";
+import { changeLocksmith, readLocksmith } from "../../../fleet/rules/locksmith.js";
+import { airlockFolder, airlockPrefix, locksmithPrefix } from "../../../fleet/rules/semaphore.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../../command.js";
 import { badArguments, cliError } from "../../failure.js";
-import {
-  clusterStore,
-  commitChange,
-  everyGroup,
-  groupFlag,
-  groupNamed,
-  locksmithFlag,
-} from "../../reboot-client.js";
+import { commitChange, groupFlag, locksmithFlag } from "../../reboot-client.js";
 
 /** The slots of a group that is created without --slots. */
 const newSlots = 1;
@@ -34,10 +30,10 @@ const listCommand: Subcommand = {
   summary: "Lists groups and their rules",
   async run({ session: open }) {
     const session = await open();
-    const { groups } = readGroups(await clusterStore(session.client()).read(everyGroup));
+    const { groups } = readGroups(await clusterStore(session.client()).read(airlockPrefix));
     session.printer.print({
       kind: "rows",
-      header: ["group", "slots", "pause", "windows", "time_zone", "overdue", "free_overdue"],
+      header: ["group", "slots", "pause", "windows", "time_zone", "overdue", "free_overdue", "drain"],
       rows: groups.map(({ name, semaphore, settings }) => [
         name,
         String(semaphore.slots),
@@ -46,6 +42,7 @@ const listCommand: Subcommand = {
         settings.timeZone,
         formatDurationMs(settings.overdueMs),
         String(settings.freeOverdue),
+        formatDurationMs(settings.drainMs),
       ]),
       data: {
         groups: groups.map(({ name, settings, semaphore: { slots } }) => ({ name, ...settings, slots })),
@@ -62,6 +59,11 @@ const setCommand: Subcommand = {
   flags: [
     intFlag("slots", "machines that may reboot at once", BigInt(newSlots)),
     durationFlag("pause", "time after a machine came back"),
+    durationFlag(
+      "drain",
+      "time in which readers can notice that a machine's instances have left",
+      `${defaultSettings.drainMs}ms`,
+    ),
     listFlag("window", 'times at which machines may reboot, like "Sat-Sun 00:00-24:00"; empty: any time'),
     textFlag("time-zone", "time zone of the windows", defaultSettings.timeZone),
     durationFlag(
@@ -78,7 +80,7 @@ const setCommand: Subcommand = {
   async run({ positional, flags, session, host }) {
     const name = oneGroup(positional);
     const client = (await session()).client();
-    await commitChange(client, everyGroup, (pairs) => {
+    await commitChange(client, airlockPrefix, (pairs) => {
       const group = readGroup(name, pairs, undefined) ?? readGroup(name, pairs, newSlots)!;
       const settings = changedSettings(group, flags);
       const problem = settingsProblem(settings);
@@ -94,6 +96,7 @@ function changedSettings({ settings }: Group, flags: FlagValues): GroupSettings 
     // Without the flag, those of the members' --fleetlock-groups still count.
     slots: flags.isGiven("slots") ? flags.number("slots") : settings.slots,
     pauseMs: flags.isGiven("pause") ? flags.durationMs("pause") : settings.pauseMs,
+    drainMs: flags.isGiven("drain") ? flags.durationMs("drain") : settings.drainMs,
     windows: flags.isGiven("window") ? flags.list("window").filter((text) => text !== "") : settings.windows,
     timeZone: flags.isGiven("time-zone") ? flags.text("time-zone") : settings.timeZone,
     overdueMs: flags.isGiven("overdue") ? flags.durationMs("overdue") : settings.overdueMs,
@@ -108,7 +111,7 @@ const deleteCommand: Subcommand = {
   async run({ positional, session, host }) {
     const name = oneGroup(positional);
     const client = (await session()).client();
-    await commitChange(client, everyGroup, (pairs) => {
+    await commitChange(client, airlockPrefix, (pairs) => {
       const group = groupNamed(name, pairs);
       const { semaphore } = group;
       if (semaphore.holders.length > 0)
@@ -145,8 +148,8 @@ export const rebootSetMaxCommand: CommandSpec = {
           const { semaphore } = group;
           return { old: semaphore.slots, change: changeLocksmith(group, { ...semaphore, slots }) };
         })
-      : commitChange(client, everyGroup, (pairs) => {
-          const group = groupNamed(name, pairs);
+      : commitChange(client, airlockPrefix, (pairs) => {
+          const group = groupNamed(name || defaultGroup, pairs);
           const settings = { ...group.settings, slots };
           return { old: group.semaphore.slots, change: changeSettings(group, settings, pairs, Date.now()) };
         }));

@@ -1,11 +1,9 @@
 /** `service`: registers services and finds them by name. etcd has no such command. */
 
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { durationFlag, intFlag, listFlag, secretFlag, textFlag } from "../../../base/flags/flag-spec.js";
+import { durationFlag, intFlag, listFlag, textFlag } from "../../../base/flags/flag-spec.js";
 import type { FlagValues } from "../../../base/flags/flag-values.js";
 import { escapeControls } from "../../../base/text/printed-text.js";
-import { GrpcCode, isClientError } from "../../../client/errors.js";
+import { GrpcCode, isClientError, isDenied } from "../../../client/errors.js";
 import {
   RecipeError,
   type RegisterOptions,
@@ -13,6 +11,7 @@ import {
   Services,
 } from "../../../client/recipes/index.js";
 import { retry, retryPolicy } from "../../../client/retry.js";
+import { isMachineName } from "../../../fleet/rules/identity.js";
 import {
   type CommandContext,
   type CommandSpec,
@@ -20,20 +19,27 @@ import {
   subcommands,
   untilAborted,
 } from "../../command.js";
-import { badArguments, cliError, failureText, onlyArgument, twoArguments } from "../../failure.js";
+import { badArguments, cliError, failureText, onlyArgument, orFail, twoArguments } from "../../failure.js";
+import { checkFlags, readCheck } from "./service-checks.js";
 
 /** Runs `act` with the services that the flags describe. Errors of the recipe become bad arguments. */
 async function withServices(
   { flags, host, session }: CommandContext,
   act: (services: Services) => Promise<void>,
 ): Promise<void> {
-  const client = (await session()).client();
+  const opened = await session();
   try {
-    const services = new Services(client, {
+    const services = new Services(opened.client(), {
       formats: flags.list("formats") as readonly ServiceFormatName[],
       domain: flags.text("domain"),
       dnsPrefix: flags.text("dns-prefix"),
       registratorPrefix: flags.text("registrator-prefix"),
+      // Without them, it can still try the keys of the service that is named.
+      readableKeys: async () =>
+        (await import("../../history/readable-keys.js")).readableKeys(opened).then(
+          ({ spans }) => spans,
+          () => [],
+        ),
       onUnreadable: (key) =>
         host.error(`left out, because it is no entry of a service: ${escapeControls(key)}\n`),
     });
@@ -46,17 +52,30 @@ async function withServices(
 const serviceRegisterCommand: Subcommand = {
   use: "register [options] <name> <host:port>",
   summary: "Registers the address of a service while the service is healthy",
-  description: `Writes the address of a service into the store and keeps it there until interrupted. With a check, the address is there
-only while the check succeeds. If this process dies or loses its connection, the address disappears after --ttl; it
-returns with the connection. The store may start later than this command.`,
+  description: `Writes the address of a service into the store and keeps it there until interrupted. Readers get it only while the check
+succeeds, and not while the machine is about to reboot. If this process dies or loses its connection, the address disappears
+after --ttl; it returns with the connection. The store may start later than this command.`,
   examples: `  quorate service register shop 10.0.0.7:8080 --check-http http://10.0.0.7:8080/health
   quorate service register db 10.0.0.7:5432 --check "pg_isready -h 10.0.0.7"`,
   flags: [
-    secretFlag("check", "shell command; the service is healthy if it exits with status 0"),
-    secretFlag("check-http", "URL; the service is healthy if it answers with a status from 200 to 399"),
+    ...checkFlags,
     durationFlag("check-interval", "time between two checks", "5s"),
     durationFlag("check-timeout", "a check that takes longer has failed", "3s"),
+    intFlag("check-failures", "failed checks in a row after which the service is unhealthy", 1n),
+    intFlag("check-passes", "passed checks in a row after which the service is healthy", 1n),
     intFlag("ttl", "seconds after which the address disappears if this process dies", 10n),
+    intFlag(
+      "min-healthy",
+      "healthy instances that the service needs on other machines before this one reboots",
+      1n,
+    ),
+    textFlag(
+      "machine",
+      "name under which this machine asks for a reboot (default: Zincati's id, or else the host name)",
+    ),
+    intFlag("priority", "priority in DNS; clients prefer the lowest", 10n),
+    intFlag("weight", "weight in DNS, among the instances of one priority", 100n),
+    textFlag("metadata", "JSON value for the format grpc"),
   ],
   hasNoDeadline: true,
   // The login waits for the store too.
@@ -65,16 +84,17 @@ returns with the connection. The store may start later than this command.`,
     const { flags, host, positional } = context;
     const usage = "service register command needs 2 arguments, the name and host:port";
     const [name, address] = twoArguments(positional, usage);
-    const check = readCheck(flags);
+    const details = { check: readCheck(flags), ...readDetails(flags) };
     const interrupted = host.untilInterrupted();
     const options: RegisterOptions = {
-      check,
-      ttlSeconds: flags.number("ttl"),
-      checkIntervalMs: flags.durationMs("check-interval"),
-      checkTimeoutMs: flags.durationMs("check-timeout"),
+      ...details,
+      onWarning({ message, cause }) {
+        const advice = isDenied(cause) ? "; see docs/develop/service-discovery.md#permissions" : "";
+        host.error(`Warning: ${escapeControls(message)}${advice}\n`);
+      },
       onChange(problem) {
         if (problem === undefined) host.out(`${name} is at ${address}\n`);
-        else host.error(`${name} is not at ${address}: ${failureText(problem)}\n`);
+        else host.error(`${name} is not at ${address}: ${escapeControls(failureText(problem))}\n`);
       },
     };
     await withServices(context, async (services) => {
@@ -93,19 +113,39 @@ function whenReached<Value>(act: () => Promise<Value>, interrupted: AbortSignal)
 }
 
 /** Errors: CliFailure. */
-function readCheck(flags: FlagValues): HealthCheck | undefined {
-  const [command, url] = [flags.text("check"), flags.text("check-http")];
-  if (command !== "" && url !== "") throw badArguments("choose one of --check and --check-http");
+function readDetails(flags: FlagValues): RegisterOptions {
+  const number = (name: string, least: number, most = 2 ** 31): number => {
+    const value = flags.int(name);
+    if (value < least) throw badArguments(`--${name} must be at least ${least}`);
+    if (value > most) throw badArguments(`--${name} must be at most ${most}`);
+    return Number(value);
+  };
+  // DNS has 16 bits for each.
+  const dnsNumber = (name: string) => (flags.isGiven(name) ? number(name, 1, 0xffff) : undefined);
+  const [metadata, machine] = [flags.text("metadata"), flags.text("machine")];
   if (flags.int("ttl") < 1n) throw badArguments("--ttl must be at least 1 second");
-  for (const name of ["check-interval", "check-timeout"]) {
+  if (flags.isGiven("machine") && !isMachineName(machine))
+    throw badArguments("--machine needs a name of 1 to 256 characters");
+  for (const name of ["check-interval", "check-timeout"])
     if (flags.durationMs(name) <= 0) throw badArguments(`--${name} must be longer than 0`);
-  }
-  if (command !== "") return commandCheck(command);
-  if (url === "") return undefined;
-  if (!URL.canParse(url) || !/^https?:$/.test(new URL(url).protocol)) {
-    throw badArguments(`--check-http ${JSON.stringify(url)} is no URL that starts with http:// or https://`);
-  }
-  return httpCheck(new URL(url));
+  return {
+    ttlSeconds: flags.number("ttl"),
+    checkIntervalMs: flags.durationMs("check-interval"),
+    checkTimeoutMs: flags.durationMs("check-timeout"),
+    checkFailures: number("check-failures", 1),
+    checkPasses: number("check-passes", 1),
+    minHealthy: number("min-healthy", 0),
+    machine: machine || undefined,
+    priority: dnsNumber("priority"),
+    weight: dnsNumber("weight"),
+    metadata:
+      metadata === ""
+        ? undefined
+        : orFail(
+            () => JSON.parse(metadata),
+            (why) => badArguments(`--metadata is no JSON: ${why}`),
+          ),
+  };
 }
 
 function readName(positional: readonly string[], command: string): string {
@@ -114,8 +154,9 @@ function readName(positional: readonly string[], command: string): string {
 
 const serviceListCommand: Subcommand = {
   use: "list [options] [start of the name]",
-  summary: "Lists services and their addresses",
-  description: `Lists the services whose name begins with the argument, and their addresses. The entries of Go's resolver have no
+  summary: "Lists services, their addresses and their health",
+  description: `Lists the services whose name begins with the argument, as far as the user may read them. An instance that readers do
+not get has its state, its host, the time and the reason after its address. The entries of Go's resolver have no
 prefix of their own, so they are searched only with an argument.`,
   async run(context) {
     if (context.positional.length > 1) throw badArguments("service list command needs at most 1 argument");
@@ -167,43 +208,6 @@ is empty while the service has none.`,
     });
   },
 };
-
-/** Resolves if the service is well. Rejects with the reason if not. `signal` ends a check that takes too long. */
-type HealthCheck = (signal: AbortSignal) => Promise<void>;
-
-/** Runs `command` in a shell. It must end with exit code 0. */
-function commandCheck(command: string): HealthCheck {
-  return async (signal) => {
-    // In a process group of its own, so that the end also reaches what the shell has started.
-    const shell = spawn("/bin/sh", ["-c", command], { detached: true, stdio: "ignore" });
-    const kill = (): void => {
-      if (shell.pid !== undefined && shell.exitCode === null) process.kill(-shell.pid, "SIGKILL");
-    };
-    signal.addEventListener("abort", kill);
-    try {
-      const [exitCode, endedBy] = (await once(shell, "exit")) as [number | null, NodeJS.Signals | null];
-      if (exitCode !== 0) throw new Error(`check failed: ${endedBy ?? `exit status ${exitCode}`}`);
-    } finally {
-      signal.removeEventListener("abort", kill);
-    }
-  };
-}
-
-/** Requests `url` with GET. The status must be from 200 to 399. Redirects are not followed. */
-function httpCheck(url: URL): HealthCheck {
-  return async (signal) => {
-    let response: Response;
-    try {
-      response = await fetch(url, { signal, redirect: "manual" });
-    } catch (error) {
-      // fetch hides the reason, such as a refused connection, in the cause.
-      const cause = (error as Error).cause ?? error;
-      throw new Error(`check failed: ${cause instanceof Error ? cause.message : String(cause)}`);
-    }
-    await response.body?.cancel();
-    if (response.status >= 400) throw new Error(`check failed: HTTP status ${response.status}`);
-  };
-}
 
 export const serviceCommand: CommandSpec = {
   use: "service <subcommand>",

@@ -1,7 +1,8 @@
 /** Changes of groups by people. */
-import { type Group, type GroupSettings, type Pair, settingsKey } from "./group.js";
-import { airlockKey } from "./semaphore.js";
-import { type Change, changeSlots } from "./slots.js";
+
+import { type Change, changeSlots } from "./change.js";
+import { type Group, type GroupSettings, settingsKey } from "./group.js";
+import { airlockKey, type Pair } from "./semaphore.js";
 
 export function changeSettings(
   group: Group,

@@ -2,21 +2,20 @@
  * The machines of the store's own members. Members write them down once there is a group:
  *
  *     com.coreos.airlock/quorate/machines/<member id in hex>   the id that the member's machine has in requests
- *     com.coreos.airlock/quorate/member-reboot                 the last member's machine that got a slot
+ *     com.coreos.airlock/quorate/member-reboot                 the last machine with a member or a service that got a slot
  *
- * Each grant to a member's machine writes the second key, on the condition that it has not changed. So two such grants never
+ * Each grant to such a machine writes the second key, on the condition that it has not changed. So two such grants never
  * count on each other's machine, even in different groups.
  *
  * A member without a record may run on any machine: it runs etcd, has no machine id, or could not write yet. A slot is granted only if
  * the quorum holds wherever such members run.
  */
-import { areLinked, formQuorum, isPaused, type LinkedMember, quorumOf } from "../../../base/quorum.js";
-import type { Pair } from "./group.js";
-import { airlockPrefix, groupOfKey, parseAirlock, RebootDataError } from "./semaphore.js";
+import { areLinked, formQuorum, isPaused, type LinkedMember, quorumOf } from "../../base/quorum.js";
+import { airlockPrefix, allHolders, type Pair, RebootDataError } from "./semaphore.js";
 
 export const quorumPrefix = `${airlockPrefix}quorate/`;
 export const machinesPrefix = `${quorumPrefix}machines/`;
-export const memberRebootKey = `${quorumPrefix}member-reboot`;
+export const lastGrantKey = `${quorumPrefix}member-reboot`;
 
 /** A member with a vote. Ids are in hex. */
 export interface Voter extends LinkedMember<string> {
@@ -53,7 +52,7 @@ export function quorumRefusal(
   if (!mayRunMember(id, voters, pairs)) return undefined;
   let holders: readonly string[];
   try {
-    holders = pairs.flatMap(holdersOf);
+    holders = allHolders(pairs);
   } catch (error) {
     if (!(error instanceof RebootDataError)) throw error;
     return { reason: "quorum", text: `${inDoubt} it is not known which machines reboot: ${error.message}` };
@@ -109,16 +108,11 @@ function namesOf(voters: readonly Voter[]): string {
   return voters.map(({ name, id }) => name || id).join(", ");
 }
 
-/** Errors: RebootDataError. */
-function holdersOf({ key, value }: Pair): readonly string[] {
-  return groupOfKey(key)?.kind === "airlock" ? parseAirlock(key, value).holders : [];
-}
-
 /** A person who takes a slot for a member's machine knows the member's name, and hardly the machine's id. */
 function runsOn(voter: Voter, machine: string, pairs: readonly Pair[]): boolean {
   return voter.name === machine || machineId(voter, pairs) === machine;
 }
 
-function machineId({ id }: Voter, pairs: readonly Pair[]): string | undefined {
+export function machineId({ id }: Pick<Voter, "id">, pairs: readonly Pair[]): string | undefined {
   return pairs.find(({ key }) => key === machineKey(id))?.value;
 }

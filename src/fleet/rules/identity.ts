@@ -13,7 +13,11 @@ interface IdentityProblem {
 }
 
 const groupName = /^[a-zA-Z0-9.-]+$/;
-/** Half of a character. It has no UTF-8 bytes, so no key can contain it. */
+
+/** Half of a character has no UTF-8 bytes, so no key can contain it. */
+export function isMachineName(id: string): boolean {
+  return id !== "" && id.length <= rebootLimits.nameCharactersMax && id.isWellFormed();
+}
 
 export function readIdentity(body: string): ClientIdentity | IdentityProblem {
   let parsed: unknown;
@@ -26,8 +30,7 @@ export function readIdentity(body: string): ClientIdentity | IdentityProblem {
   const invalid = (text: string): IdentityProblem => ({ kind: "invalid_client_identity", text });
   if (typeof id !== "string" || id === "") return invalid("empty client ID");
   if (typeof group !== "string" || group === "") return invalid("empty client group");
-  if (id.length > rebootLimits.nameCharactersMax || !id.isWellFormed())
-    return invalid("the client ID is invalid");
+  if (!isMachineName(id)) return invalid("the client ID is invalid");
   if (group.length > rebootLimits.nameCharactersMax || !groupName.test(group))
     return invalid(`the group ${JSON.stringify(group.slice(0, 40))} must match ${groupName.source}`);
   return { id, group };

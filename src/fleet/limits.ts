@@ -1,4 +1,4 @@
-/** Bounds of the reboot groups, each with its reason. */
+/** Bounds of the reboot groups and of the records of instances, each with its reason. */
 const kib = 1024;
 
 export const rebootLimits = {
@@ -18,4 +18,18 @@ export const rebootLimits = {
   attemptsMax: 50,
   /** Time in ms between two looks of a member at the groups. A look reads a few keys of each group, if the store has changed. */
   lookMs: 2_000,
+  /** Time in ms that a drain waits for registrars. The entry of one that has died ends earlier, after its default TTL of 10 s. */
+  registrarMsMax: 15_000,
+  /** Time in ms between two looks at the instances of a machine that drains. */
+  drainLookMs: 200,
+  /** Time in ms after which the instances of a machine return, if it was told to reboot and has not. A Zincati that postpones asks each minute. */
+  returnMs: 120_000,
+  /** Characters of the reason why an instance is unhealthy, and of the note of an event. */
+  reasonCharactersMax: 300,
+  /** Instances on one machine. A reboot remembers their services in one key. */
+  instancesOnMachineMax: 1_000,
+  /** Records of instances in a read that skips most of them. */
+  pageKeysMin: 8,
+  /** Records of instances in a read that needs them all, about 200 bytes each. */
+  pageKeysMax: 512,
 } as const;

@@ -1,7 +1,14 @@
 /** The groups of Flatcar's locksmith. It has only a semaphore, and the machines follow no other rules. */
-import type { Pair } from "./group.js";
-import { groupOfKey, locksmithKey, locksmithValue, parseLocksmith, type Semaphore } from "./semaphore.js";
-import type { Change } from "./slots.js";
+
+import type { Change } from "./change.js";
+import {
+  groupOfKey,
+  locksmithKey,
+  locksmithValue,
+  type Pair,
+  parseLocksmith,
+  type Semaphore,
+} from "./semaphore.js";
 
 interface LocksmithGroup {
   /** "" for machines without a group. */

@@ -1,8 +1,8 @@
 /** If these texts change, airlock and locksmith misread the store, and machines reboot together. */
 import { execFileSync } from "node:child_process";
 import { describe, expect, test } from "vitest";
-import { readMachineIds, zincatiId } from "../../../src/extensions/reboots/machine-ids.js";
-import { readIdentity } from "../../../src/extensions/reboots/rules/identity.js";
+import { readMachineIds, zincatiId } from "../../src/fleet/machine-ids.js";
+import { readIdentity } from "../../src/fleet/rules/identity.js";
 import {
   airlockKey,
   airlockValue,
@@ -13,9 +13,9 @@ import {
   parseLocksmith,
   RebootDataError,
   withHolder,
-} from "../../../src/extensions/reboots/rules/semaphore.js";
-import { isWindowOpen, windowProblem } from "../../../src/extensions/reboots/rules/windows.js";
-import { findProgram } from "../../support/processes/server-binary.js";
+} from "../../src/fleet/rules/semaphore.js";
+import { isWindowOpen, windowProblem } from "../../src/fleet/rules/windows.js";
+import { findProgram } from "../support/processes/server-binary.js";
 
 describe("keys and values", () => {
   test("are those that airlock and locksmith write", () => {

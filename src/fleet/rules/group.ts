@@ -6,14 +6,17 @@
  *     com.coreos.airlock/groups/<group>/quorate/settings       pause, windows and so on, and the slots if a command set them
  *     com.coreos.airlock/groups/<group>/quorate/record         since when each slot is held, and what happened last
  *     com.coreos.airlock/groups/<group>/quorate/waiting/<id>   a machine that was refused and may ask again
+ *     com.coreos.airlock/groups/<group>/quorate/reboots/<id>   the services of a machine that holds a slot (reboot.ts)
  */
 
 import { rebootLimits } from "../limits.js";
+import { parseReboot, type Reboot, rebootsPrefix } from "./reboot.js";
 import {
   airlockFolder,
   airlockKey,
   escapeQuery,
   groupOfKey,
+  type Pair,
   parseAirlock,
   parseObject,
   RebootDataError,
@@ -21,18 +24,13 @@ import {
 } from "./semaphore.js";
 import { isTimeZone, windowProblem } from "./windows.js";
 
-/** A key of the store. */
-export interface Pair {
-  readonly key: string;
-  readonly value: string;
-  readonly modRevision: number;
-}
-
 export interface GroupSettings {
   /** The number of slots; undefined to use the semaphore's. */
   readonly slots: number | undefined;
   /** Time after a machine came back, in which no other one gets a slot. */
   readonly pauseMs: number;
+  /** Time between the end of a machine's instances in discovery and its reboot, in which readers notice that. */
+  readonly drainMs: number;
   /** See windows.ts. Empty: any time. */
   readonly windows: readonly string[];
   /** A name like "Europe/Berlin". */
@@ -46,6 +44,8 @@ export interface GroupSettings {
 export const defaultSettings: GroupSettings = {
   slots: undefined,
   pauseMs: 0,
+  // Resolvers cache an entry with the default TTL for this long.
+  drainMs: 10_000,
   windows: [],
   timeZone: "UTC",
   overdueMs: 3_600_000,
@@ -60,6 +60,8 @@ export interface RebootEvent {
   readonly kind: RebootEventKind;
   /** The machine, or the number of slots. */
   readonly subject: string;
+  /** What happened, if the kind alone would mislead: a rule was overridden, or a slot came back unused. */
+  readonly note?: string;
 }
 
 export interface GroupRecord {
@@ -90,6 +92,8 @@ export interface Group {
   readonly record: GroupRecord;
   /** The waiting machines, the longest wait first. */
   readonly waiters: readonly Waiter[];
+  /** Those of machines with services. One outlives its slot if a program that knows no services has freed that. */
+  readonly reboots: readonly Reboot[];
   /** The revisions at which airlock's key and the record last changed; 0 for a key that does not exist. */
   readonly semaphoreRevision: number;
   readonly recordRevision: number;
@@ -107,11 +111,11 @@ export const waitingKey = (group: string, id: string): string => waitingPrefix(g
 const keysLike = (inGroup: string): RegExp =>
   new RegExp(`^com\\.coreos\\.airlock/(?:quorate/|groups/[^/]*/(?:v1/semaphore${inGroup})$)`, "s");
 
-/** Patterns for the keys that a reader needs. Each includes the keys of quorum.ts. */
+/** Patterns for the keys that a reader needs. Each includes the keys of quorum.ts, and the drains. */
 export const keysOf = {
-  semaphores: keysLike(""),
-  withoutWaiters: keysLike("|quorate/(?:settings|record)"),
-  everything: keysLike("|quorate/(?:settings|record|waiting/.*)"),
+  holders: keysLike("|quorate/reboots/.*"),
+  withoutWaiters: keysLike("|quorate/(?:settings|record|reboots/.*)"),
+  everything: keysLike("|quorate/(?:settings|record|reboots/.*|waiting/.*)"),
 } as const;
 
 /**
@@ -131,6 +135,7 @@ export function readGroup(
   if (known === undefined && name !== defaultGroup) return undefined;
   const record = find(recordKey(name));
   const waiting = waitingPrefix(name);
+  const rebooting = rebootsPrefix(name);
   return {
     name,
     semaphore: { slots: known ?? defaultSlots, holders: semaphore?.holders ?? [] },
@@ -141,6 +146,7 @@ export function readGroup(
       .filter(({ key }) => key.startsWith(waiting))
       .flatMap(parseWaiter)
       .sort((a, b) => a.sinceMs - b.sinceMs || (a.id < b.id ? -1 : 1)),
+    reboots: pairs.filter(({ key }) => key.startsWith(rebooting)).map(parseReboot),
     semaphoreRevision: stored?.modRevision ?? 0,
     recordRevision: record?.modRevision ?? 0,
   };
@@ -179,10 +185,11 @@ export function readGroups(pairs: readonly Pair[]): {
 
 /** Returns the reason why these settings are invalid, or undefined. */
 export function settingsProblem(settings: GroupSettings): string | undefined {
-  const { slots, pauseMs, windows, timeZone, overdueMs } = settings;
+  const { slots, pauseMs, drainMs, windows, timeZone, overdueMs } = settings;
   if (slots !== undefined && (!Number.isSafeInteger(slots) || slots < 0))
     return "the number of slots must be 0 or more";
   if (!(pauseMs >= 0)) return "the pause must not be negative";
+  if (!(Number.isFinite(drainMs) && drainMs >= 0)) return "the time to drain must not be negative";
   if (!(overdueMs > 0)) return "the age at which a machine is overdue must be positive";
   if (!isTimeZone(timeZone)) return `there is no time zone ${JSON.stringify(timeZone)}`;
   return windows.map(windowProblem).find((problem) => problem !== undefined);

@@ -2,7 +2,14 @@
  * The semaphores of airlock and of Flatcar's locksmith: where they lie in the store, and how their values look. Both programs
  * are written in Go and search the holders in byte order, so order and escapes are Go's.
  */
-import { compareBytes, utf8Bytes } from "../../../base/bytes.js";
+import { compareBytes, utf8Bytes } from "../../base/bytes.js";
+
+/** A key of the store. */
+export interface Pair {
+  readonly key: string;
+  readonly value: string;
+  readonly modRevision: number;
+}
 
 /** The machines that may reboot, at most `slots` at once. There can be more holders after `slots` was lowered. */
 export interface Semaphore {
@@ -52,7 +59,7 @@ export function escapeQuery(text: string): string {
     .replaceAll("%20", "+");
 }
 
-function unescapeQuery(text: string): string {
+export function unescapeQuery(text: string): string {
   try {
     return decodeURIComponent(text.replaceAll("+", "%20"));
   } catch {
@@ -68,6 +75,13 @@ export function parseAirlock(key: string, value: string): Semaphore {
 
 export function airlockValue({ slots, holders }: Semaphore): string {
   return goJson({ total_slots: slots, holders });
+}
+
+/** The machines that hold a slot in any of airlock's groups. Errors: RebootDataError. */
+export function allHolders(pairs: readonly Pair[]): readonly string[] {
+  return pairs.flatMap(({ key, value }) =>
+    groupOfKey(key)?.kind === "airlock" ? parseAirlock(key, value).holders : [],
+  );
 }
 
 /** Errors: RebootDataError. */

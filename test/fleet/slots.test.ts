@@ -1,19 +1,16 @@
 /** If these rules break, more machines than allowed reboot at once, or one never gets its turn. */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { rebootLimits } from "../../../src/extensions/reboots/limits.js";
-import { readGroups } from "../../../src/extensions/reboots/rules/group.js";
-import { machineKey, type Voter } from "../../../src/extensions/reboots/rules/quorum.js";
-import { airlockKey } from "../../../src/extensions/reboots/rules/semaphore.js";
-import {
-  changeSlots,
-  currentWaiters,
-  overdueHolders,
-  type Plan,
-  returnSlot,
-  takeSlot,
-} from "../../../src/extensions/reboots/rules/slots.js";
-import { runs } from "../../support/vitest/runs.js";
+import { rebootLimits } from "../../src/fleet/limits.js";
+import { changeSlots } from "../../src/fleet/rules/change.js";
+import { readGroups } from "../../src/fleet/rules/group.js";
+import { machineKey, type Voter } from "../../src/fleet/rules/quorum.js";
+import { overdueHolders } from "../../src/fleet/rules/refusals.js";
+import { freeSlot } from "../../src/fleet/rules/returns.js";
+import { airlockKey } from "../../src/fleet/rules/semaphore.js";
+import { type Plan, takeSlot } from "../../src/fleet/rules/slots.js";
+import { currentWaiters } from "../../src/fleet/rules/waiters.js";
+import { runs } from "../support/vitest/runs.js";
 import { RebootingFleet, startMs } from "./rebooting-fleet.js";
 
 const minuteMs = 60_000;
@@ -72,9 +69,9 @@ describe("a machine", () => {
   test("keeps its slot when it asks again, and gives it back once", () => {
     const fleet = new RebootingFleet();
     expect(fleet.take("a").refusal).toBeUndefined();
-    expect(fleet.take("a")).toEqual({ refusal: undefined, change: undefined, expired: [] });
+    expect(fleet.take("a")).toEqual({ change: undefined });
     fleet.giveBack("a");
-    expect(returnSlot(fleet.group, "a", "returned", fleet.nowMs).change).toBeUndefined();
+    expect(freeSlot(fleet.group, "a", "returned", fleet.nowMs)).toBeUndefined();
     expect(fleet.group.record.events.map(({ kind, subject }) => `${kind} ${subject}`)).toEqual([
       "taken a",
       "returned a",
@@ -153,7 +150,7 @@ describe("a machine that does not come back", () => {
     const fleet = overdue(true);
     expect(fleet.take("b").refusal?.reason).toBe("full");
     fleet.heldForMs = () => 2 * hourMs;
-    expect(fleet.take("b")).toMatchObject({ refusal: undefined, expired: ["a"] });
+    expect(fleet.take("b")).toMatchObject({ expired: ["a"] });
     expect(fleet.group.semaphore.holders).toEqual(["b"]);
   });
 
@@ -163,9 +160,9 @@ describe("a machine that does not come back", () => {
     for (const id of ["a", "b"]) fleet.take(id);
     fleet.configure({ slots: 1, overdueMs: hourMs, freeOverdue: true });
     fleet.heldForMs = (id) => (id === "a" ? 2 * hourMs : 0);
-    expect(fleet.take("c")).toMatchObject({ refusal: { reason: "full" }, expired: [] });
+    expect(fleet.take("c")).toMatchObject({ refusal: { reason: "full" } });
     fleet.heldForMs = () => 2 * hourMs;
-    expect(fleet.take("c")).toMatchObject({ refusal: undefined, expired: ["a", "b"] });
+    expect(fleet.take("c")).toMatchObject({ expired: ["a", "b"] });
   });
 });
 
@@ -263,7 +260,7 @@ describe("the store's own machines", () => {
     });
     fleet.configure({ slots: 1, freeOverdue: true });
     fleet.heldForMs = () => 2 * hourMs;
-    expect(fleet.take("c")).toMatchObject({ refusal: undefined, expired: ["a", "b"] });
+    expect(fleet.take("c")).toMatchObject({ expired: ["a", "b"] });
   });
 
   test("wait while another member is down, but a single member may always reboot", () => {

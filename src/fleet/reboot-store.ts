@@ -1,16 +1,21 @@
-/**
- * Changes of reboot groups in a store. A member uses its own store, and the commands and the dashboard use that of a cluster.
- */
-import { pause } from "../../base/timers.js";
+/** The keys of the fleet in a store. A member uses its own store, and the client uses that of a cluster. */
+import { pause } from "../base/timers.js";
 import { rebootLimits } from "./limits.js";
-import type { Pair } from "./rules/group.js";
-import type { Change, Plan as SlotPlan } from "./rules/slots.js";
+import type { Change } from "./rules/change.js";
+import type { Pair } from "./rules/semaphore.js";
 
 export interface RebootStore {
-  /** Reads the newest state of all keys with this prefix. */
+  /** Reads the newest state of the keys with this prefix, at one revision. For `airlockPrefix`, it leaves out the records of instances. */
   read(prefix: string): Promise<readonly Pair[]>;
+  /** Reads the first keys from `start` on and before `end`: at most `limit`, and at least one if there is any. All keys are in latin1. */
+  page(start: string, end: string, limit: number): Promise<Page>;
   /** Returns false, and has written nothing, if a key of `change.unchanged` has changed. */
   commit(change: Change): Promise<boolean>;
+}
+
+export interface Page {
+  readonly pairs: readonly Pair[];
+  readonly more: boolean;
 }
 
 /** Others have changed the group during each attempt. */
@@ -28,26 +33,12 @@ const pauseMsMax = 20;
 export async function changeStore<Plan extends { readonly change: Change | undefined }>(
   store: RebootStore,
   prefix: string,
-  plan: (pairs: readonly Pair[]) => Plan,
+  plan: (pairs: readonly Pair[]) => Plan | Promise<Plan>,
 ): Promise<Plan> {
   for (let attempt = 0; attempt < rebootLimits.attemptsMax; attempt++) {
     if (attempt > 0) await pause(Math.random() * pauseMsMax);
-    const planned = plan(await store.read(prefix));
+    const planned = await plan(await store.read(prefix));
     if (planned.change === undefined || (await store.commit(planned.change))) return planned;
   }
   throw new ConflictError("others change this reboot group all the time; ask again");
-}
-
-/**
- * Calls `take`, and again if the members' machines have no records. The first request in a cluster creates its group, also if it is refused,
- * and the members write their records at their next look.
- */
-export async function takeOnceRecorded(take: () => Promise<SlotPlan>): Promise<SlotPlan> {
-  let plan = await take();
-  // The second look is for a member that was late.
-  for (let looks = 0; looks < 2 && plan.refusal?.reason === "unknown"; looks++) {
-    await pause(rebootLimits.lookMs);
-    plan = await take();
-  }
-  return plan;
 }

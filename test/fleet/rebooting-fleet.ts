@@ -1,21 +1,18 @@
 /** A store in memory with the keys of a reboot group, and requests of machines against it. */
+import type { Change } from "../../src/fleet/rules/change.js";
 import {
   defaultSettings,
   type Group,
   type GroupSettings,
-  type Pair,
   readGroup,
   settingsKey,
-} from "../../../src/extensions/reboots/rules/group.js";
-import type { Voter } from "../../../src/extensions/reboots/rules/quorum.js";
-import { airlockKey, airlockValue, type Semaphore } from "../../../src/extensions/reboots/rules/semaphore.js";
-import {
-  type Change,
-  type Plan,
-  returnSlot,
-  type SlotContext,
-  takeSlot,
-} from "../../../src/extensions/reboots/rules/slots.js";
+} from "../../src/fleet/rules/group.js";
+import { readInstance } from "../../src/fleet/rules/instances.js";
+import type { Voter } from "../../src/fleet/rules/quorum.js";
+import type { SlotContext } from "../../src/fleet/rules/refusals.js";
+import { reportBack } from "../../src/fleet/rules/returns.js";
+import { airlockKey, airlockValue, type Pair, type Semaphore } from "../../src/fleet/rules/semaphore.js";
+import { type Plan, takeSlot } from "../../src/fleet/rules/slots.js";
 
 export const startMs = Date.UTC(2026, 0, 5, 12);
 const groupName = "default";
@@ -37,7 +34,7 @@ export class RebootingFleet {
 
   get around(): SlotContext {
     const { nowMs, pairs, voters, heldForMs } = this;
-    return { nowMs, pairs, voters, heldForMs };
+    return { nowMs, pairs, voters, heldForMs, instances: pairs.flatMap((pair) => readInstance(pair) ?? []) };
   }
 
   configure(settings: Partial<GroupSettings>): void {
@@ -77,6 +74,6 @@ export class RebootingFleet {
   }
 
   giveBack(id: string): void {
-    this.commit(returnSlot(this.group, id, "returned", this.nowMs).change);
+    this.commit(reportBack(this.group, id, this.around));
   }
 }

@@ -1,6 +1,7 @@
-/** The ids of this machine in requests. */
+/** What this machine says about itself in requests and records. */
 import { createHmac } from "node:crypto";
 import { readFileSync } from "node:fs";
+import { hostname } from "node:os";
 
 interface MachineIds {
   /** Zincati makes it of the machine id, which may stay secret then (sd_id128_get_machine_app_specific, systemd). */
@@ -20,6 +21,16 @@ export function readMachineIds(): MachineIds | undefined {
   } catch {
     return undefined;
   }
+}
+
+/** The name of this machine for the reboot lock: its id for Zincati, or else its host name. */
+export function thisMachine(): string {
+  return readMachineIds()?.zincati ?? hostname();
+}
+
+/** The wall clock of this machine, for the times that its records show. */
+export function timestampMs(): number {
+  return Date.now();
 }
 
 export function zincatiId(machineId: string): string {

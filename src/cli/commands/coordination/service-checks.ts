@@ -1,0 +1,106 @@
+/** The health checks of `service register`. Each resolves if the service is well, and rejects with the reason if not. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { connect } from "node:net";
+import { type FlagSpec, secretFlag, textFlag } from "../../../base/flags/flag-spec.js";
+import type { FlagValues } from "../../../base/flags/flag-values.js";
+import { pause } from "../../../base/timers.js";
+import { parseAddress } from "../../../client/recipes/service-address.js";
+import { badArguments, orFail } from "../../failure.js";
+
+/** `signal` ends a check that takes too long. */
+type Check = (signal: AbortSignal) => Promise<void>;
+
+export const checkFlags: readonly FlagSpec[] = [
+  secretFlag("check", "shell command; the service is healthy if it exits with status 0"),
+  secretFlag("check-http", "URL; the service is healthy if it answers with a status from 200 to 399"),
+  textFlag("check-tcp", "host:port; the service is healthy if it accepts a connection there"),
+];
+
+/** The end of a failed command's output that its reason has. */
+const outputCharactersMax = 200;
+/** A process that the command has left behind may keep the pipes open. */
+const outputMsMax = 100;
+
+/** Errors: CliFailure. */
+export function readCheck(flags: FlagValues): Check | undefined {
+  const makers = { check: commandCheck, "check-http": httpCheck, "check-tcp": tcpCheck };
+  const given = Object.entries(makers).filter(([name]) => flags.text(name) !== "");
+  if (given.length > 1)
+    throw badArguments(`choose one of ${given.map(([name]) => `--${name}`).join(" and ")}`);
+  return given.map(([name, make]) => make(flags.text(name)))[0];
+}
+
+/** Runs `command` in a shell. It must end with exit code 0. */
+function commandCheck(command: string): Check {
+  return async (signal) => {
+    // In a process group of its own, so that the end also reaches what the shell has started.
+    const shell = spawn("/bin/sh", ["-c", command], { detached: true, stdio: ["ignore", "pipe", "pipe"] });
+    const kill = (): void => {
+      if (shell.pid !== undefined && shell.exitCode === null) process.kill(-shell.pid, "SIGKILL");
+    };
+    let output = "";
+    const pipes = [shell.stdout, shell.stderr];
+    for (const pipe of pipes)
+      pipe.setEncoding("utf8").on("data", (text: string) => {
+        output = (output + text).slice(-outputCharactersMax);
+      });
+    const closed = new AbortController();
+    shell.on("close", () => closed.abort());
+    signal.addEventListener("abort", kill);
+    try {
+      const [exitCode, endedBy] = (await once(shell, "exit")) as [number | null, NodeJS.Signals | null];
+      if (exitCode === 0) return;
+      await pause(outputMsMax, closed.signal);
+      throw failure([endedBy ?? `exit status ${exitCode}`, output.trim()].filter(Boolean).join(": "));
+    } finally {
+      signal.removeEventListener("abort", kill);
+      for (const pipe of pipes) pipe.destroy();
+    }
+  };
+}
+
+/** Requests the URL with GET. The status must be from 200 to 399. Redirects are not followed. */
+function httpCheck(text: string): Check {
+  const url = URL.parse(text);
+  if (url === null || !/^https?:$/.test(url.protocol))
+    throw badArguments(`--check-http ${JSON.stringify(text)} is no URL that starts with http:// or https://`);
+  // fetch refuses such a URL with a message that has the password, and others can list the reason.
+  if (url.username !== "" || url.password !== "")
+    throw badArguments("--check-http takes no user and password in its URL; use --check with curl");
+  return async (signal) => {
+    const response = await fetch(url, { signal, redirect: "manual" }).catch((error: Error) => {
+      // fetch hides the reason, such as a refused connection, in the cause.
+      throw failure(reasonOf(error.cause ?? error));
+    });
+    await response.body?.cancel();
+    if (response.status >= 400) throw failure(`HTTP status ${response.status}`);
+  };
+}
+
+function tcpCheck(text: string): Check {
+  const address = orFail(
+    () => parseAddress(text),
+    (why) => badArguments(`--check-tcp: ${why}`),
+  );
+  return async (signal) => {
+    const socket = connect(address);
+    try {
+      await once(socket, "connect", { signal });
+    } catch (error) {
+      throw failure(reasonOf(error));
+    } finally {
+      socket.destroy();
+    }
+  };
+}
+
+/** A name with several addresses fails with one error for each, and no message. */
+function reasonOf(error: unknown): string {
+  if (error instanceof AggregateError) return error.errors.map(reasonOf).join(", ");
+  return error instanceof Error ? error.message : String(error);
+}
+
+function failure(reason: string): Error {
+  return new Error(`check failed: ${reason}`);
+}

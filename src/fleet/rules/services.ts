@@ -1,0 +1,90 @@
+/**
+ * Decides whether the services of a machine can spare it. Machines that hold a slot count as gone, in whatever group.
+ *
+ * Example: shop has one instance on each of A, B and C, and its minimum is 1. A may reboot, and so may B. C waits until one of them is healthy
+ * again. If A returns and shop fails its check there, B and C wait for A, because the update may be the cause.
+ */
+import { type Instance, isHealthy, isWorking } from "./instances.js";
+import { allReboots, labelOf, type Reboot, shortfallsOf } from "./reboot.js";
+import { allHolders, type Pair, RebootDataError } from "./semaphore.js";
+
+export interface ServiceRefusal {
+  /** "minimum": too few instances would be left. "recovery": the service has not survived the reboot of another machine. */
+  readonly reason: "minimum" | "recovery";
+  readonly text: string;
+}
+
+/** Returns why the machine `id` must not reboot now. A sample of the instances is enough: see `instancesFor` in ../survey.ts. */
+export function serviceRefusals(
+  id: string,
+  instances: readonly Instance[],
+  pairs: readonly Pair[],
+): readonly ServiceRefusal[] {
+  const minimums = minimumsOf(instances.filter(({ machine }) => machine === id));
+  if (minimums.size === 0) return [];
+  const away = awayBeside(id, pairs);
+  if (away instanceof RebootDataError)
+    return [{ reason: "minimum", text: `it is not known which machines reboot: ${away.message}` }];
+  const broken = away.reboots
+    .filter(({ phase }) => phase === "back")
+    .flatMap((reboot) =>
+      shortfallsOf(reboot, instances)
+        .filter(({ service }) => minimums.has(service))
+        .map(({ text }): ServiceRefusal => {
+          return { reason: "recovery", text: `${labelOf(reboot)} has rebooted, and ${text}` };
+        }),
+    );
+  const short = [...minimums].flatMap(([service, minimum]) => {
+    const others = instances.filter((one) => one.service === service && one.machine !== id);
+    return belowMinimum(service, minimum, others, away) ?? [];
+  });
+  return [...broken, ...short];
+}
+
+/** The minimum of each service that the reboot of these instances would weaken. */
+export function minimumsOf(own: readonly Instance[]): ReadonlyMap<string, number> {
+  const minimums = new Map<string, number>();
+  for (const { service, minimum } of own.filter(isWorking))
+    minimums.set(service, Math.max(minimums.get(service) ?? 0, minimum));
+  return minimums;
+}
+
+/** The other machines that hold a slot. */
+export interface Away {
+  readonly machines: ReadonlySet<string>;
+  readonly reboots: readonly Reboot[];
+}
+
+export function awayBeside(id: string, pairs: readonly Pair[]): Away | RebootDataError {
+  try {
+    const machines = new Set(allHolders(pairs).filter((holder) => holder !== id));
+    return { machines, reboots: allReboots(pairs).filter(({ machine }) => machines.has(machine)) };
+  } catch (error) {
+    if (!(error instanceof RebootDataError)) throw error;
+    return error;
+  }
+}
+
+/** True if an instance on another machine counts for the minimum. */
+export function isSpare(instance: Instance, away: Away): boolean {
+  return isHealthy(instance) && !away.machines.has(instance.machine);
+}
+
+function belowMinimum(
+  service: string,
+  minimum: number,
+  others: readonly Instance[],
+  away: Away,
+): ServiceRefusal | undefined {
+  // The records of a machine end while it is down, but the service still lives there.
+  const rebooting = away.reboots.filter(({ services }) => services.some(([name]) => name === service));
+  if (others.length === 0 && rebooting.length === 0) return undefined;
+  const spare = others.filter((other) => isSpare(other, away)).length;
+  if (spare >= minimum) return undefined;
+  const absent = others.find((other) => !isSpare(other, away)) ?? rebooting[0];
+  const lack = `the service ${service} would have ${spare} healthy instances, and needs ${minimum}`;
+  if (absent === undefined) return { reason: "minimum", text: lack };
+  const why =
+    "reason" in absent && !away.machines.has(absent.machine) ? `: ${absent.reason}` : " holds a slot";
+  return { reason: "minimum", text: `${lack}; ${labelOf(absent)}${why}` };
+}
