@@ -2,7 +2,8 @@
 
 import { shell } from "../../base/text/printed-text.js";
 import { dayOf } from "../../diagnosis/certificate-problems.js";
-import { serviceOf } from "./app-rights.js";
+import { type AppUse, serviceOf } from "./app-grants.js";
+import type { AppRights } from "./app-rights.js";
 import { expiryMs } from "./certificates.js";
 import type { Draft } from "./draft.js";
 import { rootPair } from "./layout.js";
@@ -62,33 +63,47 @@ export function clusterSteps(draft: Draft, plan: Plan): string {
   );
 }
 
-export function appSteps(draft: Draft, plan: Plan, name: string, prefixes: readonly string[]): string {
-  const folder = draft.pathOf(`apps/${name}`);
-  const key = `${prefixes[0]}greeting`;
-  const rights = prefixes.map((prefix) => {
-    const service = serviceOf(prefix);
-    return (
-      JSON.stringify(prefix) +
-      (service === undefined ? "" : `, and the service ${service} with its DNS records`)
-    );
-  });
-  const write = shell`. ${folder.replace(/^-/, "./-")}/client.env && quorate put -- ${key} hello`.replace(
-    / -- (?!'?-)/,
-    " ",
-  );
+export function appSteps(draft: Draft, plan: Plan, name: string, { use, hasMore }: AppRights): string {
+  const { prefixes, reads, registers, resolves, reboots } = use;
+  const quoted = (prefix: string): string => JSON.stringify(prefix);
+  const services = new Set([...prefixes.flatMap((prefix) => serviceOf(prefix) ?? []), ...registers]);
+  const rights = [
+    ...prefixes.map(
+      (prefix) => `read and write the keys, locks and elections that begin with ${quoted(prefix)}`,
+    ),
+    ...reads.map((prefix) => `read the keys that begin with ${quoted(prefix)}`),
+    ...[...services].map((service) => `register and resolve the service ${service}`),
+    ...resolves.map(
+      (service) =>
+        `resolve the service ${service}, and so read all keys that begin with ${quoted(`${service}/`)}`,
+    ),
+    ...(reboots ? ["take and free the reboot slots of all machines"] : []),
+    ...(hasMore ? [`do what it could before, which "quorate role get ${name}" lists`] : []),
+  ];
+  const folder = draft.pathOf(`apps/${name}`).replace(/^-/, "./-");
+  const trials = trialsOf(use)
+    .slice(0, 1)
+    .map((trial) => {
+      const line = `${shell`. ${folder}/client.env`} && quorate ${trial.replace(/ -- (?!'?-)/, " ")}`;
+      return plan.isCompose ? shell`docker compose run --rm --entrypoint sh setup -c ${line}` : `(${line})`;
+    });
   return (
-    section(
-      `The user ${userOf(plan, name)} may read and write the keys, locks and elections that begin with:`,
-      rights,
-    ) +
-    (prefixes.some(serviceOf)
+    section(`The user ${userOf(plan, name)} may:`, rights) +
+    (services.size > 0 || hasMore
       ? ""
-      : "To let it register a service, repeat the command with --prefix=SERVICE/ added, in lower case and without dots.\n") +
+      : "To let it register a service, repeat the command with --registers=SERVICE added.\n") +
     folderSteps(draft, plan, name) +
-    section("Try it:", [
-      plan.isCompose ? shell`docker compose run --rm --entrypoint sh setup -c ${write}` : `(${write})`,
-    ])
+    section("Try it:", trials)
   );
+}
+
+function trialsOf({ prefixes, reads, registers, resolves, reboots }: AppUse): readonly string[] {
+  return [
+    ...prefixes.map((prefix) => shell`put -- ${`${prefix}greeting`} hello`),
+    ...[...registers, ...resolves].map((service) => shell`service list -- ${service}`),
+    ...reads.map((prefix) => shell`get --prefix --keys-only -- ${prefix}`),
+    ...(reboots ? ["reboot status"] : []),
+  ];
 }
 
 export function folderSteps(draft: Draft, plan: Plan, name: string): string {

@@ -15,7 +15,7 @@ import { join } from "node:path";
 import { identityToRecipient } from "age-encryption";
 import { beforeEach, expect, test } from "vitest";
 import { parse } from "yaml";
-import { keysOf } from "../../../src/cli/setup/app-rights.js";
+import { serviceOf } from "../../../src/cli/setup/app-grants.js";
 import { Draft } from "../../../src/cli/setup/draft.js";
 import { writeCertificate } from "../../../src/tls/write-certificate.js";
 import { freePorts } from "../../support/network/ports.js";
@@ -92,11 +92,7 @@ test.each([[hosts], [["--compose"]]])(
 );
 
 test("no prefix brings the DNS records of another", () => {
-  expect(["shop/", "Shop/", "pay.shop/"].map((prefix) => keysOf([prefix]).length > 1)).toEqual([
-    true,
-    false,
-    false,
-  ]);
+  expect(["shop/", "Shop/", "pay.shop/"].map(serviceOf)).toEqual(["shop", undefined, undefined]);
 });
 
 test.each([
@@ -263,7 +259,9 @@ test("the commands that call the cluster check their arguments first, and write 
   await succeeds("cluster", host);
   await refuses(["app", "root"], "cannot be called root");
   await refuses(["app", "../a"], "invalid application name");
-  await refuses(["app", "a", "--prefix="], "would permit all keys");
+  for (const flag of ["prefix", "read", "registers", "resolves"])
+    await refuses(["app", "a", `--${flag}=`], `an empty --${flag}`);
+  await refuses(["app", "a", "--registers=web/"], "end with a slash");
   await refuses(["replace-host", "m2", "127.0.0.2"], "m2 is no host of the cluster");
   await refuses(["replace-host", "m1", host], "only needs the folder");
   await refuses(["replace-host", "m1", "127.0.0.2"], "add two hosts first");

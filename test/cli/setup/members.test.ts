@@ -1,8 +1,11 @@
 /** Real members run on the files of `quorate setup`. If this fails, its cluster does not form, or an application cannot use it. */
 import { readFileSync } from "node:fs";
+import { hostname } from "node:os";
 import { expect, onTestFinished, test } from "vitest";
-import { connect } from "../../../src/client/index.js";
-import { Election, Mutex, openSession, Services } from "../../../src/client/recipes/index.js";
+import { connect, PermissionType, type QuorateClient } from "../../../src/client/index.js";
+import { Election, Mutex, openSession, RebootLock, Services } from "../../../src/client/recipes/index.js";
+import { instanceKey } from "../../../src/fleet/rules/instances.js";
+import { airlockPrefix } from "../../../src/fleet/rules/semaphore.js";
 import { freePortRow } from "../../support/network/ports.js";
 import { patienceMs } from "../../support/patience.js";
 import { type ClientFiles, readVariables, SetupCluster } from "../../support/processes/setup-cluster.js";
@@ -46,6 +49,85 @@ test("locks, elections and services work with the rights of an application, and 
   await expect(services.register("shop2", "10.0.0.7:8080")).rejects.toThrow("permission denied");
 });
 
+/** Runs `setup app`, and connects as that application. */
+async function app(name: string, ...flags: readonly string[]) {
+  await cluster.setup("app", name, ...flags);
+  return clientOf(cluster.filesOfApp(name), cluster.endpoints);
+}
+
+/** Registers an instance whose check fails, which only its record shows. A missing right is a warning. */
+async function expectListedWhileUnhealthy(client: QuorateClient, service: string): Promise<void> {
+  const services = new Services(client, service.includes("/") ? { formats: ["grpc"] } : {});
+  const warnings: Error[] = [];
+  await using _entry = await services.register(service, "10.0.0.7:8080", {
+    ttlSeconds: 600,
+    check: () => Promise.reject(new Error("sick")),
+    onWarning: (warning) => warnings.push(warning),
+  });
+  await expect
+    .poll(async () => (warnings.length > 0 ? warnings : await services.list(service)))
+    .toMatchObject([{ name: service, unavailable: [{ state: "unhealthy" }] }]);
+  expect(warnings).toEqual([]);
+}
+
+test.each([
+  ["own", [], "own"],
+  ["booting", ["--reboots"], "booting"],
+  ["by-prefix", ["--prefix=cart/"], "cart"],
+  ["by-name", ["--registers=pay.cart", "--registers=other"], "pay.cart"],
+  ["team", ["--prefix=teams/"], "teams/a"],
+  ["slash", ["--registers=crews/a"], "crews/a"],
+])("the application %s with %j shows the health of %s", async (name, flags, service) => {
+  await expectListedWhileUnhealthy(await app(name, ...flags), service);
+});
+
+test("an application that only reads and resolves can write nothing, also after later runs", async () => {
+  const services = new Services(await app("api"));
+  await using _entry = await services.register("api", "10.0.0.7:8080", { ttlSeconds: 600 });
+  await app("gateway", "--resolves=api", "--read=config/");
+  const client = await app("gateway");
+  expect(await new Services(client).resolve("api")).toMatchObject([{ address: "10.0.0.7:8080" }]);
+  expect(await new Services(client).list("api")).toMatchObject([{ instances: [{ hostName: hostname() }] }]);
+  await client.kv.get("config/", { prefix: true });
+  await expect(new Services(client).resolve("api2")).rejects.toThrow("permission denied");
+  const { perm } = await clientOf(cluster.root, cluster.endpoints).auth.roleGet("gateway");
+  expect(perm.filter(({ permType }) => permType !== PermissionType.READ)).toEqual([]);
+});
+
+test("an application that reboots takes and frees a slot, and cannot forge the health of another service", async () => {
+  const client = await app("updater", "--reboots");
+  const lock = new RebootLock(client, { machine: "host1" });
+  await lock.lock();
+  expect(await lock.unlock()).toEqual([{ group: "default", awaited: [] }]);
+  await expect(client.kv.put(instanceKey("api", "host2", "a:1"), "{}")).rejects.toThrow("permission denied");
+});
+
+test.each([
+  ["old", "old"],
+  ["older", "stock"],
+])(
+  "a run without options lets %s show the health of %s, whatever was added to its role, and later runs add more",
+  async (name, service) => {
+    const { auth } = clientOf(cluster.root, cluster.endpoints);
+    const client = await app(name, `--prefix=${service}/`);
+    // An earlier release has granted none of these.
+    for (const { key, rangeEnd } of (await auth.roleGet(name)).perm)
+      if (Buffer.from(key).includes(airlockPrefix)) await auth.roleRevokePermission(name, key, { rangeEnd });
+    await auth.roleGrantPermission(name, "read", "/skydns/local/skydns/", { prefix: true });
+    await auth.roleGrantPermission(name, "readwrite", "/shared/", { prefix: true });
+    await auth.userAdd(`${name}-colleague`, { noPassword: true });
+    await auth.userGrantRole(`${name}-colleague`, name);
+    await app(name);
+    await expectListedWhileUnhealthy(client, service);
+
+    await expect(app(name, "--resolves=mail")).rejects.toThrow("-colleague too");
+    await auth.userDelete(`${name}-colleague`);
+    await app(name, "--resolves=mail", `--read=${service}/`);
+    expect(await new Services(client).resolve("mail")).toEqual([]);
+    await client.kv.put(`${service}/a`, "1");
+  },
+);
+
 test("an application with the name of a member gives that member's certificate no rights", async () => {
   await cluster.addApp("m1");
   const folder = cluster.folderOf(cluster.hosts[0]!);
@@ -56,7 +138,7 @@ test("an application with the name of a member gives that member's certificate n
 test("a second run for an application changes nothing, and one with another prefix must list the first too", async () => {
   const { auth } = clientOf(cluster.root, cluster.endpoints);
   const state = async () => [(await auth.status()).authRevision, contentsOf(cluster.directory)];
-  expect(await cluster.setup("app", "db", "--prefix=/service/")).toContain("--prefix=SERVICE/");
+  expect(await cluster.setup("app", "db", "--prefix=/service/")).toContain("--registers=SERVICE");
   const before = await state();
   expect(await cluster.setup("app", "db", "--prefix=/service/")).toContain("Nothing has changed");
   await expect(cluster.addApp("db", "/other/")).rejects.toThrow('other permissions, for "/service/"');

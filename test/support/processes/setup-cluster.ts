@@ -113,12 +113,16 @@ export class SetupCluster implements AsyncDisposable {
   /** Runs `quorate setup app`. The default prefix is the name and "/". */
   async addApp(name: string, ...prefixes: readonly string[]): Promise<ClientFiles> {
     await this.setup("app", name, ...prefixes.map((prefix) => `--prefix=${prefix}`));
-    return this.files(`apps/${name}`, "client");
+    return this.filesOfApp(name);
   }
 
   /** The same with --json. */
   async addJsonApp(name: string, prefix = `${name}/`): Promise<ClientFiles> {
     await this.setup("app", name, `--prefix=${prefix}`, "--json");
+    return this.filesOfApp(name);
+  }
+
+  filesOfApp(name: string): ClientFiles {
     return this.files(`apps/${name}`, "client");
   }
 

@@ -1,18 +1,13 @@
 /** `setup`: writes the files of a production cluster, and keeps them current. `src/cli/setup/layout.ts` describes them. */
-import { listFlag, switchFlag, textFlag } from "../../../base/flags/flag-spec.js";
-import { isNotUtf8 } from "../../../base/text/argument-bytes.js";
+import { switchFlag, textFlag } from "../../../base/flags/flag-spec.js";
 import { type CommandContext, type CommandSpec, type Subcommand, subcommands } from "../../command.js";
-import { badArguments, cliError, onlyArgument, twoArguments } from "../../failure.js";
-import { grantRights, keysOf } from "../../setup/app-rights.js";
-import { checkAppName, hasHadCertificate, replaceUsers, revoke, usersOf } from "../../setup/app-users.js";
-import { asRoot } from "../../setup/as-root.js";
+import { badArguments, cliError, twoArguments } from "../../failure.js";
 import { cas, renewCa } from "../../setup/certificates.js";
 import { addHosts, replaceHost } from "../../setup/change-hosts.js";
 import { inDirectory, readPlan, save } from "../../setup/directory.js";
 import type { Draft } from "../../setup/draft.js";
-import { addApp, addAuditLog, addBackups, addFolders, addSecrets } from "../../setup/layout.js";
-import { appSteps, clusterSteps, folderSteps, renewalSteps } from "../../setup/next-steps.js";
-import { requireOwnUsers } from "../../setup/own-users.js";
+import { addAuditLog, addBackups, addFolders, addSecrets } from "../../setup/layout.js";
+import { clusterSteps, renewalSteps } from "../../setup/next-steps.js";
 import {
   bucketOf,
   checkBucket,
@@ -22,10 +17,10 @@ import {
   type Plan,
   parseHost,
   parseService,
-  userOf,
 } from "../../setup/plan.js";
-import { planFile, planText } from "../../setup/plan-file.js";
+import { planFile } from "../../setup/plan-file.js";
 import { bucketSettings, omittedVariables } from "../../setup/settings.js";
+import { appCommand } from "./setup-app.js";
 import { laterCommands, noArguments } from "./setup-later.js";
 
 const clusterCommand: Subcommand = {
@@ -130,50 +125,6 @@ function* warningsOf({ host }: CommandContext, draft: Draft, plan: Plan): Iterab
   if (omitted.length > 0)
     yield `the members do not get ${omitted.join(", ")}; if they need that, edit ${name}, and repeat this command`;
 }
-
-const appCommand: Subcommand = {
-  use: "app [options] <name>",
-  summary: "Creates the role, the user and the certificate of an application",
-  description: `Creates a role and a user that may read and write the keys with a prefix, writes the user's certificate to apps/<name>, and
-prints how to connect. A prefix such as shop/ also permits the service shop, with its DNS records. For an existing
-application, --json without --prefix changes only the certificate.
-
-It calls the cluster of the directory as root, and waits up to a minute for it, or as long as --command-timeout says.`,
-  examples: `  quorate setup app shop
-  quorate setup app patroni --prefix /service/ --json`,
-  flags: [
-    listFlag("prefix", 'prefixes of its keys (default: the name and "/")'),
-    switchFlag("json", "its certificates also log JSON calls in, as Patroni needs; never for an HTTP proxy"),
-  ],
-  run: inDirectory(async (context, draft) => {
-    const { flags, host, positional } = context;
-    const name = onlyArgument(positional, "setup app needs the name of one application");
-    checkAppName(name);
-    const prefixes = flags.isGiven("prefix") ? flags.list("prefix") : [`${name}/`];
-    if (prefixes.length === 0 || prefixes.includes(""))
-      throw badArguments("an empty --prefix would permit all keys");
-    if (prefixes.some(isNotUtf8)) throw badArguments("--prefix is not UTF-8");
-    let plan = readPlan(draft);
-    const app = { name, keys: keysOf(prefixes), isKnown: draft.has(`apps/${name}`) };
-    const hadCertificate = hasHadCertificate(draft, plan, name);
-    if (flags.bool("json")) plan = { ...plan, jsonApps: [...new Set([...plan.jsonApps, name])] };
-    addApp(draft, plan, name);
-    let keepsRole = flags.bool("json") && app.isKnown && !flags.isGiven("prefix");
-    const isGranted = await asRoot(context, { draft, plan }, async (client) => {
-      const users = await usersOf(client.auth, plan, name);
-      if (users.length === 0) await requireOwnUsers(client, "set the application up there first");
-      keepsRole &&= users.length > 0;
-      // Somebody has deleted the user, and a new one of that name would give the old key its rights back.
-      if (hadCertificate && users.length === 0) plan = revoke(draft, plan, name);
-      await replaceUsers(client, plan);
-      return !keepsRole && grantRights(client.auth, { ...app, user: userOf(plan, name) });
-    });
-    draft.set(planFile, planText({ ...plan, isNew: false }));
-    const isWritten = (await save(draft, context)).length > 0;
-    const steps = keepsRole ? folderSteps(draft, plan, name) : appSteps(draft, plan, name, prefixes);
-    host.out(`${isGranted || isWritten ? `Set up ${name}` : "Nothing has changed"}.\n${steps}`);
-  }),
-};
 
 const renewCommand: Subcommand = {
   use: "renew [options]",
