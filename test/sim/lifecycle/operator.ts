@@ -143,8 +143,17 @@ export class Operator {
     const writesAt = ({ data }: Host): number => world.copies.in(data).size;
     const survivor = site.hosts.toSorted((a, b) => writesAt(b) - writesAt(a))[0]!;
     site.stop();
-    survivor.start(["--force-new-cluster"]);
-    await world.pause(5);
+    const start = (...flags: string[]): Promise<void> => {
+      survivor.stop();
+      survivor.start(flags);
+      return world.pause(5);
+    };
+    await start("--force-new-cluster");
+    // A member that has served with the flag obeys it again only after a start without it.
+    if ((await this.problemsAt(survivor)).some(({ code }) => code === "force_ignored")) {
+      await start();
+      await start("--force-new-cluster");
+    }
     return survivor;
   }
 
