@@ -84,14 +84,13 @@ export function returnSlot(site: GroupSite, machine: string): Promise<Return> {
   });
 }
 
-/** A machine no longer waits for the end of its drain. */
+/** A machine no longer waits for the end of its drain. If it has been told to reboot meanwhile, it may act on that. */
 export async function cancelRequest(site: GroupSite, machine: string): Promise<void> {
-  await changeStore(site.store, airlockPrefix, (pairs) => ({
-    change: cancelReboot(site.group(pairs), machine, "its request was canceled", {
-      nowMs: site.nowMs(),
-      pairs,
-    }),
-  }));
+  await changeStore(site.store, airlockPrefix, (pairs) => {
+    if (drainOf(machine, pairs)?.value !== "draining") return { change: undefined };
+    const around = { nowMs: site.nowMs(), pairs };
+    return { change: cancelReboot(site.group(pairs), machine, "its request was canceled", around) };
+  });
 }
 
 /** Frees the slots of the reboots that are over. */

@@ -29,6 +29,17 @@ test.each([
   ],
   [["register", "shop", "a:1", "--check-interval=0s"], "--check-interval must be longer than 0"],
   [["register", "shop", "a:1", "--ttl=0"], "--ttl must be at least 1 second"],
+  [
+    ["register", "shop", "a:1", "--check-tcp=a"],
+    '--check-tcp: address "a": the port is missing, write host:port',
+  ],
+  [
+    ["register", "shop", "a:1", "--check-http=http://u:secret@a/"],
+    "--check-http takes no user and password in its URL; use --check with curl",
+  ],
+  [["register", "shop", "a:1", "--check-failures=0"], "--check-failures must be at least 1"],
+  [["register", "shop", "a:1", "--weight=65536"], "--weight must be at most 65535"],
+  [["register", "shop", "a:1", "--machine="], "--machine needs a name of 1 to 256 characters"],
   [["list", "--formats=consul"], 'there is no format "consul", only grpc, dns, registrator'],
   [["resolve"], "service resolve command needs 1 argument, the name of the service"],
   [["watch", "a", "b"], "service watch command needs 1 argument, the name of the service"],
@@ -128,6 +139,32 @@ describe.skipIf(etcdVersion === undefined)(`quorate service${reason}`, () => {
     const { exitCode, error } = await running.ended;
     expect([exitCode, error]).toEqual([0, expect.stringContaining("check failed: HTTP status 500\n")]);
     await new Promise((resolve) => server.close(resolve));
+  });
+
+  test("a service is found, with its details, while it accepts connections", async () => {
+    const server = createServer();
+    const address = `127.0.0.1:${await listenOnLoopback(server)}`;
+    const details = ["--weight=20", "--priority=5", '--metadata={"zone":"a"}'];
+    const running = register(["db", address, `--check-tcp=${address}`, "--check-interval=20ms", ...details]);
+    await untilAt("db", address);
+    expect(await new Services(client).resolve("db")).toMatchObject([
+      { weight: 20, priority: 5, metadata: { zone: "a" } },
+    ]);
+    server.close();
+    await expect
+      .poll(async () => String((await quorate(["list", "db", at()])).out))
+      .toMatch(/ unhealthy on .*: check failed: connect ECONN/);
+    running.stop();
+    await running.ended;
+  });
+
+  test("the reason has the end of a command's output, as text", async () => {
+    const running = register(["loud", "10.0.0.9:1", "--check=seq 100000; printf '\\033[31mfull'; exit 3"]);
+    const listed = async () => String((await quorate(["list", "loud", at()])).out);
+    await expect.poll(listed).toMatch(/^loud .{1,600}100000\\x0a\\x1b\[31mfull\n$/);
+    expect(await listed()).toContain("check failed: exit status 3: ");
+    running.stop();
+    expect((await running.ended).error).not.toContain("\x1b");
   });
 
   test("a service is found while its command succeeds, and a command that hangs is killed", async () => {

@@ -7,12 +7,19 @@ import {
   readGroup,
   settingsKey,
 } from "../../src/fleet/rules/group.js";
-import { readInstance } from "../../src/fleet/rules/instances.js";
+import {
+  type InstanceRecord,
+  instanceKey,
+  instanceValue,
+  readInstance,
+} from "../../src/fleet/rules/instances.js";
 import type { Voter } from "../../src/fleet/rules/quorum.js";
+import { drainOf, type Guard } from "../../src/fleet/rules/reboot.js";
 import type { SlotContext } from "../../src/fleet/rules/refusals.js";
 import { reportBack } from "../../src/fleet/rules/returns.js";
 import { airlockKey, airlockValue, type Pair, type Semaphore } from "../../src/fleet/rules/semaphore.js";
-import { type Plan, takeSlot } from "../../src/fleet/rules/slots.js";
+import { endDrain, type Plan, takeSlot } from "../../src/fleet/rules/slots.js";
+import { MemoryFleetStore } from "./memory-store.js";
 
 export const startMs = Date.UTC(2026, 0, 5, 12);
 const groupName = "default";
@@ -21,11 +28,10 @@ export class RebootingFleet {
   nowMs = startMs;
   voters: readonly Voter[] = [];
   heldForMs: (id: string) => number = () => 0;
-  private readonly keys = new Map<string, Pair>();
-  private revision = 1;
+  readonly store = new MemoryFleetStore();
 
   get pairs(): readonly Pair[] {
-    return [...this.keys.values()];
+    return this.store.pairs;
   }
 
   get group(): Group {
@@ -46,29 +52,30 @@ export class RebootingFleet {
     this.put(airlockKey(groupName), airlockValue(semaphore));
   }
 
-  put(key: string, value: string): void {
-    this.revision++;
-    this.keys.set(key, { key, value, modRevision: this.revision });
+  put(key: string, value: string | undefined): void {
+    this.store.put(key, value);
+  }
+
+  /** Writes what a registrar would. Undefined: its lease has ended. */
+  register(service: string, machine: string, state: InstanceRecord["state"] | undefined, minimum = 1): void {
+    const reason = state === "unhealthy" ? "check failed" : "";
+    const record = state && { hostName: `${machine}.example`, state, reason, sinceMs: this.nowMs, minimum };
+    this.put(instanceKey(service, machine, `${machine}:80`), record && instanceValue(record));
   }
 
   /** Returns false if the change was planned with keys that have changed. */
   commit(change: Change | undefined): boolean {
-    if (change === undefined) return true;
-    const isCurrent = change.unchanged.every(
-      ({ key, modRevision }) => (this.keys.get(key)?.modRevision ?? 0) === modRevision,
-    );
-    if (!isCurrent) return false;
-    const keys = change.writes.map(({ key }) => key);
-    if (new Set(keys).size !== keys.length) throw new Error("a transaction may write a key only once");
-    for (const { key, value } of change.writes) {
-      if (value === undefined) this.keys.delete(key);
-      else this.put(key, value);
-    }
-    return true;
+    return change === undefined || this.store.apply(change);
   }
 
-  take(id: string): Plan {
-    const plan = takeSlot(this.group, id, this.around);
+  take(id: string, ignores: readonly Guard[] = []): Plan {
+    const plan = takeSlot(this.group, id, this.around, ignores);
+    this.commit(plan.change);
+    return plan.next === "ask again" ? this.take(id, ignores) : plan;
+  }
+
+  endDrain(id: string): Plan {
+    const plan = endDrain(this.group, id, drainOf(id, this.pairs), this.around);
     this.commit(plan.change);
     return plan;
   }

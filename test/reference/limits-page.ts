@@ -200,6 +200,7 @@ const extensions: readonly Row[] = [
     "see [service discovery](../develop/service-discovery.md)",
   ],
   ["body of a FleetLock request", size(rebootLimits.fleetLockBodyBytesMax), "the request is refused"],
+  ["instances on one machine", count(rebootLimits.instancesOnMachineMax), "it gets no reboot slot"],
   ["FleetLock id or group", `${rebootLimits.nameCharactersMax} characters`, "the request is refused"],
   [
     "a request of the TypeScript client, by default",

@@ -36,6 +36,7 @@ export function freshSeeds(minutes: number): readonly Check[] {
       `--lifecycle --timelines ${seeds}`,
       "etcd's clients see the true state after a recovery",
     ),
+    simulate("fleet", `--fleet ${seeds}`, "reboots in turn take no service down"),
     simulate("overload", `--overload --seed ${seed}`, "a flood only slows a cluster down"),
   ];
 }

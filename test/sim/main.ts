@@ -15,6 +15,7 @@
  * npm run sim -- --sites --help    for two clusters, of which one follows the other
  * npm run sim -- --library --help   for programs that use the client library
  * npm run sim -- --lifecycle --help for lost volumes, twins and restores
+ * npm run sim -- --fleet --help     for machines with services that reboot in turn
  * npm run sim -- --overload --help  for more load than the members have CPU time for
  */
 
@@ -37,6 +38,7 @@ import { writeSpecTraces } from "./tla/spec-run.js";
 if (process.argv.includes("--sites")) await import("./sites/main.js");
 else if (process.argv.includes("--library")) await import("./library/main.js");
 else if (process.argv.includes("--lifecycle")) await import("./lifecycle/main.js");
+else if (process.argv.includes("--fleet")) await import("./fleet/main.js");
 else if (process.argv.includes("--overload")) await import("./overload/main.js");
 else await runOneCluster();
 

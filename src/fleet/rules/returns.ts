@@ -35,7 +35,7 @@ export function freeSlot(
   });
 }
 
-/** Lets the instances of a machine that drains return. It keeps its slot if it has been told to reboot before, because it may act on that. */
+/** Lets the instances of a machine return. It keeps its slot if it has been told to reboot before, because it may act on that. */
 export function cancelReboot(
   group: Group,
   id: string,
@@ -44,7 +44,7 @@ export function cancelReboot(
 ): Change | undefined {
   const reboot = rebootOf(group, id);
   if (reboot?.phase === "taken") return giveUp(group, id, why, nowMs);
-  if (reboot === undefined || drainOf(id, pairs)?.value !== "draining") return undefined;
+  if (reboot === undefined || drainOf(id, pairs) === undefined) return undefined;
   return joined(groupChange(group, group.semaphore, {}, nowMs), { writes: [endOfDrain(id)] });
 }
 

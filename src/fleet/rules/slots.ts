@@ -94,7 +94,7 @@ function askWithSlot(group: Group, id: string, around: SlotContext, ignores: rea
   const old: Reboot = known ?? { ...newReboot(id, nowMs, []), phase: "told" };
   const reboot = { ...old, ignores: [...new Set([...old.ignores, ...ignores])] };
   const step = nextStep(group, reboot, own, around);
-  const harms = step.next === "drain" ? harmsToHolder(id, around) : [];
+  const harms = own.some(isWorking) ? harmsToHolder(id, around) : [];
   const refusal = harms.find((one) => !isIgnored(one, reboot.ignores));
   if (refusal !== undefined) return { change: cancelReboot(group, id, refusal.text, around), refusal };
   const overridden = harms.filter((one) => !isIgnored(one, old.ignores));

@@ -50,7 +50,7 @@ function holderStatus(group: Group, id: string, around: SlotContext): Omit<Machi
     return { state: "recovers", sinceMs: reboot.sinceMs, reason: reasons.join("; ") };
   }
   const state = overdueHolders(group, around.nowMs).includes(id) ? "overdue" : "reboots";
-  // Its instances have returned, so it must drain again.
+  // Its instances have returned, and this keeps it from draining again.
   const harms = reboot !== undefined && drain === undefined ? harmsToHolder(id, around) : [];
   const harm = harms.find((one) => !isIgnored(one, reboot!.ignores));
   return { state, sinceMs, ...(harm && { reason: harm.text }) };

@@ -1,0 +1,5 @@
+/** The program of a worker process. */
+import { serveRuns } from "../runner/job-worker.js";
+import { simulateFleet } from "./simulate-fleet.js";
+
+serveRuns(simulateFleet);
