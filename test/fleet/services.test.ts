@@ -9,6 +9,7 @@ import { drainKey, drainOf } from "../../src/fleet/rules/reboot.js";
 import { freeSlot } from "../../src/fleet/rules/returns.js";
 import { airlockKey } from "../../src/fleet/rules/semaphore.js";
 import { serviceRefusals } from "../../src/fleet/rules/services.js";
+import { takeSlot } from "../../src/fleet/rules/slots.js";
 import { machinesOf } from "../../src/fleet/rules/status.js";
 import { instancesFor, servicesDown } from "../../src/fleet/survey.js";
 import { runs } from "../support/vitest/runs.js";
@@ -143,6 +144,20 @@ describe("a drain", () => {
     expect([holders(fleet), drainOf("a", fleet.pairs)]).toEqual([["a"], undefined]);
     expect(machinesOf(fleet.group, fleet.around)[0]?.reason).toContain("check failed");
   });
+});
+
+test("two machines that have postponed their reboots do not wait for each other", () => {
+  const fleet = fleetWith("a", "b");
+  goDown(fleet, "a");
+  fleet.register("shop", "b", "unhealthy");
+  fleet.take("b");
+  for (const machine of ["a", "b"]) {
+    fleet.put(drainKey(machine), undefined);
+    fleet.register("shop", machine, "healthy");
+  }
+  const late = takeSlot(fleet.group, "b", fleet.around);
+  expect(fleet.take("a").next).toBe("drain");
+  expect([fleet.commit(late.change), fleet.take("b").refusal?.reason]).toEqual([false, "minimum"]);
 });
 
 describe("a machine that is back", () => {

@@ -5,7 +5,7 @@
  * again. If A returns and shop fails its check there, B and C wait for A, because the update may be the cause.
  */
 import { type Instance, isHealthy, isWorking } from "./instances.js";
-import { allReboots, labelOf, type Reboot, shortfallsOf } from "./reboot.js";
+import { allReboots, drainOf, labelOf, type Reboot, shortfallsOf } from "./reboot.js";
 import { allHolders, type Pair, RebootDataError } from "./semaphore.js";
 
 export interface ServiceRefusal {
@@ -49,16 +49,25 @@ export function minimumsOf(own: readonly Instance[]): ReadonlyMap<string, number
   return minimums;
 }
 
-/** The other machines that hold a slot. */
 export interface Away {
+  /** The other machines whose instances do not count. */
   readonly machines: ReadonlySet<string>;
+  /** Those of the other machines that hold a slot. */
   readonly reboots: readonly Reboot[];
 }
 
+/**
+ * A machine that has a slot also counts on a holder whose drain has ended, because that one must drain again before it reboots. Otherwise two
+ * machines that have postponed their reboots could wait for each other for ever.
+ */
 export function awayBeside(id: string, pairs: readonly Pair[]): Away | RebootDataError {
   try {
-    const machines = new Set(allHolders(pairs).filter((holder) => holder !== id));
-    return { machines, reboots: allReboots(pairs).filter(({ machine }) => machines.has(machine)) };
+    const machines = new Set(allHolders(pairs));
+    const hasSlot = machines.delete(id);
+    const reboots = allReboots(pairs).filter(({ machine }) => machines.has(machine));
+    for (const { machine } of reboots)
+      if (hasSlot && drainOf(machine, pairs) === undefined) machines.delete(machine);
+    return { machines, reboots };
   } catch (error) {
     if (!(error instanceof RebootDataError)) throw error;
     return error;

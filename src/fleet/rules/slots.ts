@@ -102,7 +102,14 @@ function askWithSlot(group: Group, id: string, around: SlotContext, ignores: rea
   if (step.next === "drain" && drainOf(id, pairs)?.value === "draining" && known && overridden.length === 0)
     return { change: undefined, next: "drain" };
   const events = overridden.length === 0 ? [] : [granted(id, overridden, nowMs)];
-  return { ...step, change: joined(groupChange(group, group.semaphore, { events }, nowMs), step.change) };
+  return {
+    ...step,
+    change: joined(
+      groupChange(group, group.semaphore, { events }, nowMs),
+      afterLastGrant(id, around),
+      step.change,
+    ),
+  };
 }
 
 /** A holder has passed the rule against spreading a bad update. It would otherwise give up whenever another machine has just returned. */
