@@ -21,7 +21,7 @@ import { Passwords } from "../net/api/auth/passwords.js";
 import type { Tokens } from "../net/api/auth/tokens.js";
 import { refusalLog } from "../net/api/http/certificate-login.js";
 import { gatedEndpoints } from "../net/api/http/gated.js";
-import { createHttpHandler, createMetricsHandler } from "../net/api/http/handler.js";
+import { createBareHandler, createHttpHandler, createMetricsHandler } from "../net/api/http/handler.js";
 import { createGateway, rpcPaths } from "../net/api/json/gateway.js";
 import { LeaderLoss } from "../net/api/leader-loss.js";
 import { apiMethods } from "../net/api/methods.js";
@@ -40,15 +40,17 @@ import { type PeerServiceDeps, peerMethods } from "../net/peer/service.js";
 import { admitFromClient, admitFromPeer } from "./compose-routing.js";
 import { type SnapshotReceiverDeps, snapshotReceiver } from "./data-dir/snapshot-receiver.js";
 import type { Endpoints, ExtensionContext, ExtensionHooks, ExtensionInstance } from "./extension.js";
-import type { ServerConfig } from "./flags/server-config.js";
+import type { ServerConfig, TlsConfig } from "./flags/server-config.js";
 import type { ServerUrl } from "./flags/urls.js";
 import type { ListenOptions } from "./network/listeners.js";
 import type { PeerDialers } from "./network/peer-connector.js";
 import { passwordHasher } from "./password-hasher.js";
 import { rangeDurations } from "./show-metrics.js";
+import { withoutClientCertificates } from "./tls/tls.js";
 
 interface Port {
   readonly urls: readonly ServerUrl[];
+  readonly tls: TlsConfig;
   readonly options: ListenOptions;
 }
 
@@ -81,7 +83,7 @@ export function clientPorts(config: ServerConfig, member: Member, deps: ClientDe
   const prepareMetrics = async (): Promise<void> => {
     await Promise.all([certificates.refreshMetrics(), ...allHooks.map((hooks) => hooks.prepareMetrics?.())]);
   };
-  const refusal = refusalOf(instances, member);
+  const monitoring = { log: logger, prepareMetrics, refreshMetrics, refusal: refusalOf(instances, member) };
   const admit = admitFromClient(config, member);
   const otherMethod = (path: string) => deps.router.forwarded(path, admit, receiveBytesMax);
   const service = new GrpcService({ methods, otherMethod, mapError, receiveBytesMax }, calls);
@@ -93,7 +95,7 @@ export function clientPorts(config: ServerConfig, member: Member, deps: ClientDe
     isValidToken: (token: string) => member.access.auth.enabled && isKnownToken(token, deps.tokens),
   };
   const handler = createHttpHandler(member, registry, {
-    log: logger,
+    ...monitoring,
     gateway: config.http.gateway
       ? createGateway(jsonPaths, service, {
           pool: member.memory.pool,
@@ -104,18 +106,9 @@ export function clientPorts(config: ServerConfig, member: Member, deps: ClientDe
     sites,
     certificateLogin,
     endpoints: new Map(allHooks.flatMap(({ endpoints = [] }) => [...gatedEndpoints(endpoints, member.gate)])),
-    prepareMetrics,
-    refreshMetrics,
-    refusal,
   });
   const httpAlone = (endpoints: Endpoints): ListenOptions["http"] =>
-    createMetricsHandler(member, registry, {
-      log: logger,
-      endpoints,
-      prepareMetrics,
-      refreshMetrics,
-      refusal,
-    });
+    createMetricsHandler(member, registry, { ...monitoring, endpoints });
   const common = {
     ...connectionOptions(config),
     endpoint: "client" as const,
@@ -123,18 +116,22 @@ export function clientPorts(config: ServerConfig, member: Member, deps: ClientDe
     connections,
     sites,
   };
-  const port = (urls: Port["urls"], http: ListenOptions["http"]): Port => {
-    return { urls, options: { ...common, service: noCalls, http } };
+  const port = (urls: Port["urls"], http: ListenOptions["http"], tls = config.clientTls): Port => {
+    return { urls, tls, options: { ...common, service: noCalls, http } };
   };
   // The flag --listen-client-http-urls takes HTTP away from the client URLs.
   const http = config.listenClientHttpUrls.length > 0 ? noHttp : handler;
   return [
-    { urls: config.listenClientUrls, options: { ...common, service, http } },
+    { urls: config.listenClientUrls, tls: config.clientTls, options: { ...common, service, http } },
     port(config.listenClientHttpUrls, handler),
     port(config.listenMetricsUrls, httpAlone(new Map())),
     ...allHooks
       .flatMap(({ ownPort }) => ownPort ?? [])
-      .map(({ urls, endpoints }) => port(urls, httpAlone(gatedEndpoints(endpoints, member.gate)))),
+      .map(({ urls, endpoints, isPublic }) => {
+        const gated = gatedEndpoints(endpoints, member.gate);
+        if (!isPublic) return port(urls, httpAlone(gated));
+        return port(urls, createBareHandler(gated, logger), withoutClientCertificates(config.clientTls));
+      }),
   ];
 }
 

@@ -211,7 +211,7 @@ async function openAll(
   // Nobody rolls out the members of a test, and their clock may stand still.
   if (host.holdsProcess) opened.add({ close: member.parts.reachability.start(fitsPeerFlags(config)) });
   const opening: (readonly string[])[] = [];
-  for (const { urls, options } of clientPorts(config, seen, {
+  for (const { urls, tls, options } of clientPorts(config, seen, {
     ...common,
     calls,
     tokens,
@@ -220,7 +220,7 @@ async function openAll(
     methods,
     ignoredForce: start.warning,
   }))
-    opening.push(await listeners.open(urls, config.clientTls, options));
+    opening.push(await listeners.open(urls, tls, options));
   const clientUrls = opening[0]!;
 
   for (const cluster of start.clusters ?? []) member.parts.identity.readRemoval(cluster);

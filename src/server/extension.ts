@@ -165,8 +165,13 @@ export interface ExtensionHooks {
    * them.
    */
   readonly endpoints?: Endpoints;
-  /** URLs that have only these endpoints, beside /metrics and the health endpoints. */
-  readonly ownPort?: { readonly urls: readonly ServerUrl[]; readonly endpoints: Endpoints };
+  /** URLs that have only these endpoints, beside /metrics and the health endpoints. A first segment "*" of a path stands for any. */
+  readonly ownPort?: {
+    readonly urls: readonly ServerUrl[];
+    readonly endpoints: Endpoints;
+    /** True if the endpoints check their callers. The port then asks for no client certificate, and has no others. */
+    readonly isPublic?: boolean;
+  };
   /** True: browsers show pages of this member, so `--cors=*` allows no other website. */
   readonly hasPages?: boolean;
   /** Called when the member has a leader. It is ready once this resolves. */

@@ -1,8 +1,9 @@
 /** The output of the commands that change an existing cluster: what to run next, and what to hand out. */
 import { shell } from "../../base/text/printed-text.js";
 import type { Draft } from "./draft.js";
+import { fleetLockSecrets, hasFleetLock, zincatiFolder } from "./fleet-lock.js";
 import { appsIn, rootPair } from "./layout.js";
-import { installSteps, revokeHostSteps, section, setupCommand } from "./next-steps.js";
+import { installSteps, revokeHostSteps, section, setupCommand, zincatiSteps } from "./next-steps.js";
 import { endpointsOf, type Host, hostText, type Plan } from "./plan.js";
 
 /** `added`: hosts that the cluster does not all expect yet. */
@@ -48,6 +49,21 @@ export function revocationSteps(draft: Draft, plan: Plan, app: string): string {
   );
 }
 
+export function fleetLockSteps(draft: Draft, plan: Plan): string {
+  const hasOld = fleetLockSecrets(draft).length > 1;
+  return (
+    section(
+      "First give the members their settings, which restarts them one at a time:",
+      rolloutOf(draft, plan),
+    ) +
+    zincatiSteps(draft, plan) +
+    section(
+      "When all machines have the new secret, end the old one:",
+      hasOld ? [setupCommand(draft, plan, "fleetlock --drop-old-secrets")] : [],
+    )
+  );
+}
+
 function rolloutOf(draft: Draft, plan: Plan): readonly string[] {
   if (!plan.isCompose) return [setupCommand(draft, plan, "apply")];
   return [plan.hosts.map(({ name }) => `docker compose up -d --wait --force-recreate ${name}`).join(" && ")];
@@ -68,7 +84,7 @@ export function rotationSteps(draft: Draft, plan: Plan): string {
     return `The rotation is in its ${plan.rotation.phase === "present" ? "second" : "last"} phase.\n${byHand}`;
   return (
     `The directory has new CAs and secrets. Keep a new copy of it in a safe place.\n${byHand}` +
-    "\nThe new files in apps/ and admin/ work once the members trust the new CA. Hand them out before the next phase.\n" +
+    `\nThe new files in ${hasFleetLock(draft) ? `apps/, ${zincatiFolder}/` : "apps/"} and admin/ work once the members trust the new CA. Hand them out before the next phase.\n` +
     `After a leak, ${plan.isCompose ? "" : '"apply --now" or '}"rotate --continue --now" does not wait for that.\n`
   );
 }
@@ -88,7 +104,11 @@ function rotatedSteps(draft: Draft): string {
 }
 
 function appFolders(draft: Draft): readonly string[] {
-  return appsIn(draft).map((name) => draft.pathOf(`apps/${name}`));
+  const zincati = `${draft.pathOf(zincatiFolder)}, for each machine with Zincati. No list of clients shows those`;
+  return [
+    ...appsIn(draft).map((name) => draft.pathOf(`apps/${name}`)),
+    ...(hasFleetLock(draft) ? [zincati] : []),
+  ];
 }
 
 interface AppliedChange {
@@ -118,6 +138,7 @@ export function afterApplySteps(
         ]);
   return (
     section("Give applications the endpoints:", hasMoved ? [endpointsOf(after).join()] : []) +
+    (hasMoved ? zincatiSteps(draft, after) : "") +
     section(
       "These former hosts did not answer. Their certificates are revoked, but they still have the data:",
       lost.map(({ address }) => address),

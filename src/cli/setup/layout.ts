@@ -6,6 +6,7 @@
  *     hosts/ADDRESS/                       all that one member needs
  *     admin/                               the certificate of root, which admin.env names
  *     apps/NAME/                           all that one application needs
+ *     zincati/                             all that a machine needs for FleetLock, if that is open
  *     serials/USER                         the serial numbers of all its certificates, for a revocation
  *     host-serials/ADDRESS, revoked.crl    the same for a host, and the revocation lists of both CAs
  *     rotations/NUMBER/, replaced/         earlier secrets, and the folders of former hosts and revoked keys
@@ -16,6 +17,7 @@ import { writePkcs12 } from "../../tls/pkcs12.js";
 import { addCa, type Ca, cas, certificateOf, type Leaf, privateKeyOf } from "./certificates.js";
 import { addComposeProject, composeVolume, memberUser } from "./compose-project.js";
 import type { Draft } from "./draft.js";
+import { addZincatiSettings, hasFleetLock, zincatiFolder } from "./fleet-lock.js";
 import { generationFile } from "./history.js";
 import { installScript } from "./install-script.js";
 import { issue, type Renewal } from "./issuance.js";
@@ -30,6 +32,7 @@ import {
   addClientSettings,
   addMemberSettings,
   auditSettings,
+  fleetLockSecretsFile,
   recipientsFile,
   revocationFile,
   stateDirectory,
@@ -72,6 +75,10 @@ export function addFolders(draft: Draft, plan: Plan, renewal: Renewal): void {
   }
   addAdmin(draft, plan);
   for (const name of appsIn(draft)) addAppFiles(draft, plan, name);
+  if (hasFleetLock(draft)) {
+    addZincatiSettings(draft, plan);
+    addBundle(draft, plan, zincatiFolder, "ca");
+  }
   if (plan.isCompose) addComposeProject(draft, plan);
   draft.set(planFile, planText(plan));
 }
@@ -136,6 +143,7 @@ function addHost(draft: Draft, plan: Plan, host: Host): void {
   for (const ca of cas) addBundle(draft, plan, folder, ca);
   copyTo(draft, folder, revocationFile);
   if (plan.backups !== undefined) copyTo(draft, folder, recipientsFile);
+  if (hasFleetLock(draft)) copyTo(draft, folder, fleetLockSecretsFile);
   addMemberSettings(draft, `${folder}/settings.env`, host, plan);
   if (plan.isCompose) draft.setOwner(folder, memberUser());
   else addServiceFiles(draft, plan, folder);

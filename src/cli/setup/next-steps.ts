@@ -6,8 +6,9 @@ import { type AppUse, serviceOf } from "./app-grants.js";
 import type { AppRights } from "./app-rights.js";
 import { expiryMs } from "./certificates.js";
 import type { Draft } from "./draft.js";
+import { hasFleetLock, zincatiFile, zincatiFolder } from "./fleet-lock.js";
 import { rootPair } from "./layout.js";
-import { endpointsOf, folderOf, type Host, hostText, type Plan, urlOf, userOf } from "./plan.js";
+import { endpointsOf, folderOf, type Host, hostText, type Plan, portOffsets, urlOf, userOf } from "./plan.js";
 import { passwordFile } from "./secrets.js";
 
 /** A heading and its indented lines; nothing without lines. */
@@ -48,6 +49,7 @@ export function clusterSteps(draft: Draft, plan: Plan): string {
   return (
     start +
     section("Give an application access:", [setupCommand(draft, plan, "app NAME")]) +
+    zincatiSteps(draft, plan) +
     section(`The dashboard is ${dashboard}. Your browser needs:`, [
       `${draft.pathOf("ca.crt")}, as a CA`,
       `${draft.pathOf(rootPair)}.p12, as your certificate; its password is in root.p12-password`,
@@ -61,6 +63,21 @@ export function clusterSteps(draft: Draft, plan: Plan): string {
       ...(plan.backups === undefined ? [] : ["backup-key.txt: without it, nobody can read the backups"]),
     ])
   );
+}
+
+/** Nothing while FleetLock is closed. */
+export function zincatiSteps(draft: Draft, plan: Plan): string {
+  if (!hasFleetLock(draft)) return "";
+  const [{ address, port: first }] = plan.hosts as [Host];
+  const port = first + portOffsets.fleetLock;
+  const network = plan.isCompose
+    ? `Publish port ${port} of ${address} in compose.yaml, and let the machines resolve the name ${address} to this host.`
+    : `Zincati calls ${address}. Open its port ${port} to the machines.`;
+  return section(`${network} Give each machine:`, [
+    `${draft.pathOf(zincatiFile)}, for /etc/zincati/config.d/. It has the secret`,
+    `${draft.pathOf(`${zincatiFolder}/ca.crt`)}, for /etc/pki/ca-trust/source/anchors/`,
+    "and run there: update-ca-trust && systemctl restart zincati",
+  ]);
 }
 
 export function appSteps(draft: Draft, plan: Plan, name: string, { use, hasMore }: AppRights): string {
@@ -145,6 +162,7 @@ export function renewalSteps(draft: Draft, plan: Plan, changed: readonly string[
       ? `\nThe members' settings have changed too, which takes effect when they are ${plan.isCompose ? "recreated" : "restarted"}, one at a time.\n`
       : "") +
     section("Give each application client.crt and ca.crt from its folder, and let it reload them:", apps) +
+    (issued.includes("ca.crt") ? zincatiSteps(draft, plan) : "") +
     section("For the dashboard, import into your browser again:", [
       ...(issued.includes("ca.crt") ? [draft.pathOf("ca.crt")] : []),
       `${draft.pathOf(rootPair)}.p12`,

@@ -13,7 +13,7 @@ export interface Host {
   readonly name: string;
   /** An IP address or a DNS name, in its one spelling. */
   readonly address: string;
-  /** The client port. The next two ports are for peers and for metrics. */
+  /** The client port. The next ports are for peers, for metrics, and for FleetLock if that is open. */
   readonly port: number;
 }
 
@@ -84,8 +84,9 @@ export function appOf(user: string): string {
 }
 
 const usualPort = 2379;
-export const portOffsets = { client: 0, peer: 1, metrics: 2 } as const;
-const portCount = Object.keys(portOffsets).length;
+export const portOffsets = { client: 0, peer: 1, metrics: 2, fleetLock: 3 } as const;
+/** The ports that each member has. That for FleetLock is optional. */
+const portCount = portOffsets.fleetLock;
 
 export function urlOf({ address, port }: Host, kind: keyof typeof portOffsets): string {
   return `${kind === "metrics" ? "http" : "https"}://${bracketed(address)}:${port + portOffsets[kind]}`;

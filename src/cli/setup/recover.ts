@@ -4,6 +4,7 @@
  */
 
 import { escapeControls } from "../../base/text/printed-text.js";
+import { secretsIn } from "../../extensions/reboots/secrets.js";
 import { parseRevocationLists } from "../../server/tls/revocation-list.js";
 import { readCertificates } from "../../tls/pem.js";
 import type { CommandContext } from "../command.js";
@@ -13,6 +14,7 @@ import { HostError } from "./apply/session.js";
 import { asHostError, withSessions } from "./apply/sessions.js";
 import { cas } from "./certificates.js";
 import type { Draft } from "./draft.js";
+import { setFleetLockSecrets } from "./fleet-lock.js";
 import { generationFile, historyFile, historyIn, setHistory } from "./history.js";
 import { addFolders } from "./layout.js";
 import {
@@ -28,7 +30,7 @@ import {
 } from "./plan.js";
 import { isGeneration } from "./plan-file.js";
 import { beginRotation } from "./rotation.js";
-import { revocationFile, settingIn } from "./settings.js";
+import { fleetLockSecretsFile, fleetLockVariables, revocationFile, settingIn } from "./settings.js";
 
 interface FetchedFiles {
   readonly host: Host;
@@ -123,6 +125,7 @@ export function recoverFrom(draft: Draft, all: readonly FetchedFiles[], named: r
   if (members !== undefined) draft.set("members.env", members);
   const lists = file(revocationFile);
   if (lists !== undefined) draft.set(revocationFile, checkedLists(lists));
+  addFleetLockSecrets(draft, all);
   // These only go back to the host that has sent them.
   for (const { host, files } of all)
     for (const name of ["settings.env", "server.crt", "peer.crt"])
@@ -130,6 +133,16 @@ export function recoverFrom(draft: Draft, all: readonly FetchedFiles[], named: r
   const rotating = beginRotation(draft, plan, { lacksApps: true });
   addFolders(draft, rotating, "none");
   return rotating;
+}
+
+/** The hosts differ while a secret is being replaced, and keep the file after FleetLock was closed. The rotation ends all these secrets. */
+function addFleetLockSecrets(draft: Draft, all: readonly FetchedFiles[]): void {
+  const secrets = all.flatMap(({ host, files }) => {
+    const text = files.get(fleetLockSecretsFile);
+    if (text === undefined || !settingIn(files.get("settings.env")!, fleetLockVariables.secrets)) return [];
+    return orFail(() => secretsIn(`${host.address}: ${fleetLockSecretsFile}`, Buffer.from(text)), failure);
+  });
+  if (secrets.length > 0) setFleetLockSecrets(draft, [...new Set(secrets)]);
 }
 
 /** The admin's shell sources these, so each becomes a plain assignment to a variable for buckets or proxies. */

@@ -1,21 +1,23 @@
 /**
- * What a rotation does to the directory. It first copies the CAs, the root password and the backup key to `rotations/NUMBER`, then records
+ * What a rotation does to the directory. It first copies the CAs, the passwords and the backup key to `rotations/NUMBER`, then records
  * its phase, and only then replaces them. All else follows from the phase, so any later command completes an interrupted one.
  */
 import { assert } from "../../base/assert.js";
 import { addCa, type Ca, cas, ownCaName } from "./certificates.js";
 import type { Draft } from "./draft.js";
+import { addFleetLockSecret, fleetLockSecrets, hasFleetLock, setFleetLockSecrets } from "./fleet-lock.js";
 import { historyOf, setHistory } from "./history.js";
 import type { Plan, Rotation } from "./plan.js";
 import { planFile, planText } from "./plan-file.js";
 import { addBackupKey, backupKeyFile, newPassword, newTag, passwordFile } from "./secrets.js";
-import { recipientsFile } from "./settings.js";
+import { fleetLockSecretsFile, recipientsFile } from "./settings.js";
 
 const rotated = [
   ...cas.flatMap((ca) => [`${ca}.crt`, `${ca}.key`]),
   passwordFile,
   backupKeyFile,
   recipientsFile,
+  fleetLockSecretsFile,
 ];
 
 export const rotationsFolder = "rotations";
@@ -53,6 +55,16 @@ export function replaceSecrets(draft: Draft, { rotation, backups }: Plan): void 
   if (isOld(passwordFile)) draft.set(passwordFile, newPassword());
   if (backups !== undefined && isOld(recipientsFile))
     addBackupKey(draft, oldOf(backupKeyFile)?.toString() ?? "");
+  if (hasFleetLock(draft) && oldOf(fleetLockSecretsFile) !== undefined)
+    replaceFleetLockSecrets(draft, rotation);
+}
+
+/** Machines get the new secret with the new CA, and the old ones end together. */
+function replaceFleetLockSecrets(draft: Draft, rotation: Rotation): void {
+  const old = fleetLockSecrets(draft, oldPath(rotation, fleetLockSecretsFile));
+  const newOnes = () => fleetLockSecrets(draft).filter((secret) => !old.includes(secret));
+  if (newOnes().length === 0) addFleetLockSecret(draft);
+  if (rotation.phase === "only new") setFleetLockSecrets(draft, newOnes());
 }
 
 export function hadMoreRecipients(draft: Draft, rotation: Rotation): boolean {

@@ -14,6 +14,12 @@ export const installedFolder = "/etc/quorate";
 /** systemd creates it for the member's user before each start. */
 export const stateDirectory = "/var/lib/quorate";
 export const recipientsFile = "backup-recipients.txt";
+/** One secret on each line, the newest first. FleetLock is open while the directory has this file. */
+export const fleetLockSecretsFile = "fleetlock-secrets.txt";
+export const fleetLockVariables = {
+  urls: "ETCD_LISTEN_FLEETLOCK_URLS",
+  secrets: "ETCD_FLEETLOCK_SECRET_FILE",
+} as const;
 /** The revocation lists of both CAs. */
 export const revocationFile = "revoked.crl";
 
@@ -59,6 +65,18 @@ ETCD_ENABLE_DASHBOARD=true
   // 0.7.0 has written it, and with it an HTTP proxy lends its certificate's name. The operator's own is in members.env.
   replaceLine(draft, path, (line) => line.trim() === "ETCD_JSON_CERT_AUTH=true", []);
   keepCurrent(draft, path, members);
+  setFleetLock(draft, path, listening);
+}
+
+/** An older release does not know these settings, so they go with the secrets. */
+function setFleetLock(draft: Draft, path: string, listening: Host): void {
+  const { urls, secrets } = fleetLockVariables;
+  const file = `${installedFolder}/${fleetLockSecretsFile}`;
+  if (draft.has(fleetLockSecretsFile)) {
+    setSetting(draft, path, secrets, file);
+    setSetting(draft, path, urls, urlOf(listening, "fleetLock"));
+  } else if (settingIn(draft.read(path).bytes.toString(), secrets) === file)
+    replaceLine(draft, path, (line) => [urls, secrets].some((name) => line.startsWith(`${name}=`)), []);
 }
 
 /** The log shares the disk with the data, so it is smaller than by default. */

@@ -8,12 +8,13 @@ import { ConflictError } from "../../fleet/reboot-store.js";
 import { type ClientIdentity, readIdentity } from "../../fleet/rules/identity.js";
 import type { Refusal } from "../../fleet/rules/refusals.js";
 import { RebootDataError } from "../../fleet/rules/semaphore.js";
-import { respond } from "../../http2/http/respond.js";
+import { respond, targetOf } from "../../http2/http/respond.js";
 import type { ErrorMapper } from "../../http2/rpc.js";
 import type { HttpRequest, HttpResponse } from "../../http2/server/server-contract.js";
 import type { Endpoint } from "../../net/api/http/health.js";
 import type { ExtensionContext } from "../../server/extension.js";
 import { type FleetLock, type IsCallerWaiting, UnknownGroupError } from "./fleet-lock.js";
+import { isAmong } from "./secrets.js";
 
 type SlotAction = (identity: ClientIdentity, isAsked: IsCallerWaiting) => Promise<Refusal | undefined>;
 
@@ -38,9 +39,9 @@ export const requestMetrics = {
   airlock_v1_steady_state_incoming_requests_total: counter("Reports of machines that are back"),
 };
 
-/** Returns the handlers by path. `base` is the part before /v1. */
+/** Returns the handlers by path. `base` is the part before /v1. With `secrets`, they refuse a path that does not begin with one. */
 export function fleetLockEndpoints(
-  base: string,
+  { base, secrets }: { readonly base: string; readonly secrets: readonly string[] },
   lock: FleetLock,
   { registry, logger, mapError }: Pick<ExtensionContext, "registry" | "logger" | "mapError">,
 ): ReadonlyMap<string, Endpoint> {
@@ -52,7 +53,9 @@ export function fleetLockEndpoints(
     async (request, response) => {
       requests.add();
       const isAsked: IsCallerWaiting = () => !response.destroyed;
-      const failure = await serve(request, (identity) => act(identity, isAsked), mapError);
+      const failure =
+        checkSecret(request, secrets) ??
+        (await serve(request, (identity) => act(identity, isAsked), mapError));
       if (failure === undefined) {
         respond(response, 200, "text/plain; charset=utf-8", "");
         return;
@@ -70,6 +73,13 @@ export function fleetLockEndpoints(
       }),
     ],
   ]);
+}
+
+function checkSecret(request: HttpRequest, secrets: readonly string[]): Failure | undefined {
+  const [, first = ""] = targetOf(request).path.split("/");
+  if (secrets.length === 0 || isAmong(secrets, first)) return undefined;
+  const value = "the base URL must be this member's FleetLock port, a current secret, and a slash";
+  return { status: 403, kind: "permission_denied", value };
 }
 
 /** "Locked" */
@@ -120,7 +130,7 @@ async function readBody(request: HttpRequest): Promise<string | undefined> {
 function failureOf(error: unknown, mapError: ErrorMapper): Failure {
   if (error instanceof UnknownGroupError) return { status: 400, kind: "unknown_group", value: error.message };
   if (isStoreError(error, "UserEmpty")) {
-    const value = "authentication is on, and this member has no --fleetlock-user";
+    const value = "authentication is on, and this member has no --fleetlock-user or --fleetlock-secret-file";
     return { status: 403, kind: "permission_denied", value };
   }
   if (isStoreError(error, "PermissionDenied")) {

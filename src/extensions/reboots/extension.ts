@@ -19,13 +19,18 @@ export const reboots: Extension = {
       join: (context) => {
         const lock = new FleetLock(settings, context);
         const stopUpkeep = new RebootUpkeep(settings, context).start();
+        const { secrets, listenUrls } = settings;
+        const under = (base: string) => fleetLockEndpoints({ base, secrets }, lock, context);
+        const hasSecret = secrets.length > 0;
         return {
-          endpoints: fleetLockEndpoints("/fleetlock", lock, context),
-          // These are the paths of airlock.
+          endpoints: under("/fleetlock"),
+          // Without a secret, these are the paths of airlock.
           ownPort: {
-            urls: settings.listenUrls,
+            urls: listenUrls,
+            isPublic: hasSecret,
             endpoints: new Map([
-              ...fleetLockEndpoints("", lock, context),
+              ...under(""),
+              ...(hasSecret ? under("/*") : []),
               ...ungatedEndpoints([["/-/healthy", healthy]]),
             ]),
           },

@@ -1,13 +1,13 @@
 /**
  * FleetLock: machines ask before they reboot, and report when they are back. The rules are in src/fleet. Requests have no
- * user, so they act as the one of --fleetlock-user. While authentication is on, they are refused without it.
+ * user, so they act as the one of --fleetlock-user, or else as the member if they have a secret. While authentication is on, they need one of the two.
  */
 
 import type { MemberId } from "../../base/brand.js";
 import { storeError } from "../../base/etcd/errors.js";
 import type { LinkedMember } from "../../base/quorum.js";
 import { pause } from "../../base/timers.js";
-import { anonymous, type Caller } from "../../core/auth/caller.js";
+import { anonymous, type Caller, ownServer } from "../../core/auth/caller.js";
 import { type LockSite, requestSlot, returnSlot } from "../../fleet/lock.js";
 import { type Group, heldSinceMs, readGroup } from "../../fleet/rules/group.js";
 import type { ClientIdentity } from "../../fleet/rules/identity.js";
@@ -20,7 +20,7 @@ import type { MemberExtensionContext } from "../../server/extension.js";
 import { memberRebootStore } from "./member-store.js";
 import type { RebootSettings } from "./settings.js";
 
-type FleetLockOptions = Pick<RebootSettings, "groups" | "user">;
+type FleetLockOptions = Pick<RebootSettings, "groups" | "user" | "secrets">;
 
 export class UnknownGroupError extends Error {
   override readonly name = "UnknownGroupError";
@@ -86,7 +86,7 @@ export class FleetLock {
     // One decision sees one age.
     let seenMs = 0;
     return {
-      store: memberRebootStore(member, name, () => ({ ...fleetLockCaller(this.options.user, member), call })),
+      store: memberRebootStore(member, name, () => ({ ...fleetLockCaller(this.options, member), call })),
       group: (pairs) => {
         checkAsked(isAsked);
         const group = readGroup(name, pairs, this.options.groups.get(name));
@@ -118,7 +118,9 @@ function checkAsked(isAsked: IsCallerWaiting): void {
 }
 
 /** The user that FleetLock acts as. Errors, when it is used: PermissionDenied, UserEmpty without a user. */
-function fleetLockCaller(user: string, { access }: Member): Caller {
+function fleetLockCaller({ user, secrets }: FleetLockOptions, { access }: Member): Caller {
+  // The endpoints have checked the secret.
+  if (user === "" && secrets.length > 0) return ownServer;
   const { enabled, revision } = access.auth;
   const identity =
     enabled && user !== "" ? ({ kind: "user", name: user, authRevision: revision } as const) : anonymous;

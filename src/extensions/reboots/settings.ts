@@ -1,17 +1,22 @@
 /** The flags for reboots of machines. */
 
-import { type FlagGroup, listFlag, textFlag, urlsFlag } from "../../base/flags/flag-spec.js";
+import { readFileSync } from "node:fs";
+import { fileErrorText } from "../../base/file-error.js";
+import { type FlagGroup, forSecurity, listFlag, textFlag, urlsFlag } from "../../base/flags/flag-spec.js";
 import { rebootLimits } from "../../fleet/limits.js";
 import { readMachineIds } from "../../fleet/machine-ids.js";
 import { ConfigError } from "../../server/flags/config-error.js";
 import type { MemberSettings } from "../../server/flags/member-settings.js";
 import { checkListenUrls, type ServerUrl, usesTls } from "../../server/flags/urls.js";
+import { secretsIn } from "./secrets.js";
 
 export interface RebootSettings {
   /** Slots by group, from --fleetlock-groups. They count until the group is in the store (upkeep.ts). */
   readonly groups: ReadonlyMap<string, number>;
   /** The user that requests act as, or "". */
   readonly user: string;
+  /** If there are any, the path of each request must begin with one. */
+  readonly secrets: readonly string[];
   /** The id that this machine has in requests; "" if it has none. */
   readonly machineId: string;
   /** URLs that serve only FleetLock. */
@@ -29,7 +34,13 @@ export const rebootFlags: FlagGroup = {
     ),
     textFlag(
       "fleetlock-user",
-      "The user whose permissions FleetLock requests have. They are refused without one while authentication is on.",
+      "The user whose permissions FleetLock requests have. This alone lets in whoever reaches the port.",
+    ),
+    forSecurity(
+      textFlag(
+        "fleetlock-secret-file",
+        "Serve FleetLock only under /SECRET/ at --listen-fleetlock-urls, without client certificates. One secret on each line.",
+      ),
     ),
     textFlag(
       "fleetlock-machine-id",
@@ -52,10 +63,23 @@ export function readRebootSettings(values: MemberSettings): RebootSettings {
   return {
     groups: new Map(values.list("fleetlock-groups").map(parseGroup)),
     user: values.text("fleetlock-user"),
+    secrets: readSecrets(values.text("fleetlock-secret-file")),
     machineId: values.text("fleetlock-machine-id") || (readMachineIds()?.zincati ?? ""),
     listenUrls,
     showsNames: values.bool("metrics-name-clients"),
   };
+}
+
+function readSecrets(path: string): readonly string[] {
+  if (path === "") return [];
+  const name = `--fleetlock-secret-file: ${path}`;
+  let bytes: Buffer;
+  try {
+    bytes = readFileSync(path);
+  } catch (error) {
+    throw new ConfigError(`${name}: ${fileErrorText(error)}`);
+  }
+  return secretsIn(name, bytes);
 }
 
 function parseGroup(text: string): readonly [name: string, slots: number] {

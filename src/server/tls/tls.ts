@@ -90,6 +90,11 @@ export function requiresCertificates({ clientCertAuth, trustedCaFile }: TlsConfi
   return clientCertAuth || trustedCaFile !== "";
 }
 
+/** The settings of a listener that shows the same certificate, and asks for none. */
+export function withoutClientCertificates(tls: TlsConfig): TlsConfig {
+  return { ...tls, clientCertAuth: false, trustedCaFile: "", crlFile: "" };
+}
+
 /** OpenSSL may accept a chain that the second verifier refuses for another reason. */
 const certainFaults: readonly ChainFault[] = [
   "UNABLE_TO_GET_ISSUER_CERT",

@@ -55,7 +55,7 @@ export function typedSteps(text: string, { notes = [] }: Reading = {}): readonly
 }
 
 /** The ports at which the pages start something. */
-const pagePorts = [3333, 5353, 8080, 8081, 23790];
+const pagePorts = [5353, 8080, 8081, 23790];
 
 export class Reader {
   /** What the last command that keeps running should have printed. */

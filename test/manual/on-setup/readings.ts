@@ -134,24 +134,42 @@ const discovery: Reading = {
     { at: "service resolve shop", prints: /127\.0\.0\.1:/ },
     { at: "service watch shop", keepsRunning: true, prints: /127\.0\.0\.1:/ },
     { at: "quorate service list", prints: /shop/ },
+    { at: /^quorate role grant-permission .*/, replace: [/.*/, "(source cluster/admin.env && $&)"] },
     { at: "+short shop", instead: (reader) => dig(reader, "A") },
     { at: "+short SRV", instead: (reader) => dig(reader, "SRV") },
     { at: "services.register", keepsRunning: true, prints: /10\.0\.0\.7:/ },
   ],
 };
 
-const zincati = `curl -fsS -w '%{http_code}' -H 'fleet-lock-protocol: true' -d '{"client_params":{"id":"web1","group":"default"}}'`;
+/** Zincati has the folder's URL and CA, and nothing else. */
+const zincati = `base=$(awk -F '"' '/^base_url/ { print $2 }' cluster/zincati/55-fleet-lock.toml)
+  for call in steady-state pre-reboot; do
+    curl -fsS --cacert cluster/zincati/ca.crt -H 'fleet-lock-protocol: true' -d '{"client_params":{"id":"web2","group":"default"}}' "\${base}v1/$call"
+  done`;
+/** The host of a test may have no /etc/machine-id, so its machine gets a name. */
 const reboots: readonly Note[] = [
-  { at: "reboot lock --wait", replace: ["--wait && systemctl reboot", "--wait web1"] },
-  { at: "role grant-permission fleet", skip: "`setup app` has made this role" },
   {
-    at: /^http:.*:3333\/$/,
-    instead: async ({ shell, ports }) => {
-      for (const path of ["steady-state", "pre-reboot"])
-        await shell.run(`${zincati} http://127.0.0.2:${ports.get(3333)}/v1/${path}`);
-      expect((await shell.run("quorate reboot status")).stdout.text).toContain("web1");
+    at: /^quorate service register web /,
+    replace: [/--check-http \S+/, "--check 'exit 0' --machine web1"],
+    keepsRunning: true,
+    prints: /^web is at /m,
+  },
+  { at: /^quorate reboot unlock +#/, replace: ["unlock", "unlock --when-healthy web1"] },
+  {
+    at: "reboot lock --wait &&",
+    replace: ["--wait && systemctl reboot", "--wait web1"],
+    prints: /web1 may reboot/,
+  },
+  { at: /^quorate reboot status +#/, prints: /web1/ },
+  { at: /^quorate reboot unlock web1/, prints: /freed the slot/ },
+  {
+    at: /^cluster\/zincati$/,
+    instead: async ({ shell }) => {
+      await shell.run(zincati);
+      expect((await shell.run("quorate reboot status")).stdout.text).toContain("web2");
     },
   },
+  { at: /^quorate setup fleetlock --(?:new|drop)/, prints: /^Wrote/ },
 ];
 
 const undo: readonly Note[] = [

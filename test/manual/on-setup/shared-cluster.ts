@@ -1,5 +1,6 @@
 /** Three members as `quorate setup` makes them, which serve one page after the other. */
-import { join } from "node:path";
+import { existsSync } from "node:fs";
+import { join, relative } from "node:path";
 import { expect } from "vitest";
 import { connectFromEnv, type QuorateClient } from "../../../src/client/index.js";
 import { patienceMs } from "../../support/patience.js";
@@ -12,6 +13,8 @@ const addresses = ["127.0.0.2", "127.0.0.3", "127.0.0.4"];
 export class SharedCluster {
   /** The members.env that the members run with. */
   #settings: Readonly<Record<string, string>> = {};
+  /** The directory whose host folders they run with. */
+  #directory = "";
 
   private constructor(
     readonly setup: SetupCluster,
@@ -57,9 +60,12 @@ export class SharedCluster {
   async apply(directory: string): Promise<void> {
     const settings = readVariables(join(directory, "members.env"));
     const { hosts, members } = this.setup;
-    if (JSON.stringify(settings) !== JSON.stringify(this.#settings))
+    // Only `setup fleetlock` changes the host folders of a page's copy.
+    const source = existsSync(join(directory, "zincati")) ? directory : this.setup.directory;
+    if (JSON.stringify(settings) !== JSON.stringify(this.#settings) || source !== this.#directory)
       await Promise.all([...members.values()].map((member) => member.stop(patienceMs)));
     this.#settings = settings;
+    this.#directory = source;
     const stopped = hosts.filter((host) => !members.get(host)?.running);
     await Promise.all(stopped.map((host) => untilReady(this.#start(host))));
     await using client = this.asRoot();
@@ -75,6 +81,7 @@ export class SharedCluster {
       value.replace("0.0.0.0", address!),
     ]);
     return this.setup.startMember(host, {
+      folder: join(this.#directory, relative(this.setup.directory, this.setup.folderOf(host))),
       env: { ...Object.fromEntries(own), ETCD_FLEETLOCK_MACHINE_ID: address! },
     });
   }

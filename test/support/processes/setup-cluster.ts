@@ -74,8 +74,8 @@ export class SetupCluster implements AsyncDisposable {
     addresses = ["127.0.0.1", "127.0.0.1", "127.0.0.1"],
     flags = [],
   }: SetupOptions = {}): Promise<SetupCluster> {
-    const port = await freePortRow(3 * addresses.length);
-    const hosts = addresses.map((address, at) => `${address}:${port + 3 * at}`);
+    const port = await freePortRow(4 * addresses.length);
+    const hosts = addresses.map((address, at) => `${address}:${port + 4 * at}`);
     const cluster = new SetupCluster(await makeTempDir("setup"), hosts);
     await cluster.setup("cluster", ...hosts, ...flags);
     return cluster;
@@ -124,6 +124,13 @@ export class SetupCluster implements AsyncDisposable {
 
   filesOfApp(name: string): ClientFiles {
     return this.files(`apps/${name}`, "client");
+  }
+
+  /** The URL before /v1 that `setup fleetlock` has written for Zincati, at that member. */
+  fleetLockUrl(host = this.hosts[0]!): string {
+    const toml = readFileSync(join(this.directory, "zincati/55-fleet-lock.toml"), "utf8");
+    const { pathname } = new URL(/^base_url = "(.*)\/"$/m.exec(toml)![1]!);
+    return `https://${host.replace(/\d+$/, (port) => `${Number(port) + 3}`)}${pathname}`;
   }
 
   folderOf(host: string): string {

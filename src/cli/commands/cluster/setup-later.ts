@@ -16,7 +16,14 @@ import { asRoot } from "../../setup/as-root.js";
 import { moveHost, readHosts, removeHosts, revokeHosts } from "../../setup/change-hosts.js";
 import { continueRotation } from "../../setup/continue-rotation.js";
 import { inDirectory, readPlan, save, saveHosts } from "../../setup/directory.js";
-import { applySteps, revocationSteps, rotationSteps } from "../../setup/later-steps.js";
+import {
+  addFleetLockSecret,
+  fleetLockSecrets,
+  hasFleetLock,
+  openFleetLock,
+  setFleetLockSecrets,
+} from "../../setup/fleet-lock.js";
+import { applySteps, fleetLockSteps, revocationSteps, rotationSteps } from "../../setup/later-steps.js";
 import { addFolders } from "../../setup/layout.js";
 import { requireOwnUsers } from "../../setup/own-users.js";
 import { hostText } from "../../setup/plan.js";
@@ -122,6 +129,34 @@ The new key is in apps/<name>. To withdraw the application, give it to nobody.`,
   }),
 };
 
+const fleetLockCommand: Subcommand = {
+  use: "fleetlock [options]",
+  summary: "Opens FleetLock for Zincati, with a secret in its URL",
+  description: `Lets the members serve FleetLock at the third port after the client port, by default 2382, with TLS and without client
+certificates. Only who has the secret can take or free a slot there. The folder zincati gets the files for the machines.
+To close the port again, delete fleetlock-secrets.txt, and run apply.`,
+  flags: [
+    switchFlag("new-secret", "give the machines' file a new secret; the earlier ones stay valid"),
+    switchFlag("drop-old-secrets", "end all secrets but the newest"),
+  ],
+  run: inDirectory(async (context, draft) => {
+    const { flags, host } = context;
+    noArguments(context, "fleetlock");
+    const plan = readPlan(draft);
+    const [isNew, dropsOld] = [flags.bool("new-secret"), flags.bool("drop-old-secrets")];
+    if (!hasFleetLock(draft) && (isNew || dropsOld))
+      throw badArguments("FleetLock is not open, so it has no secret; to open it, leave the options out");
+    openFleetLock(draft);
+    if (isNew) addFleetLockSecret(draft);
+    if (dropsOld) setFleetLockSecrets(draft, fleetLockSecrets(draft).slice(0, 1));
+    addFolders(draft, plan, "none");
+    const isWritten = (await save(draft, context)).length > 0;
+    host.out(
+      `${isWritten ? "Wrote the files for FleetLock" : "Nothing has changed"}.\n${fleetLockSteps(draft, plan)}`,
+    );
+  }),
+};
+
 const rotateCommand: Subcommand = {
   use: "rotate [options]",
   summary: "Replaces both CAs, the root password and the backup key",
@@ -221,6 +256,7 @@ export const laterCommands: readonly Subcommand[] = [
   moveHostCommand,
   removeHostCommand,
   revokeCommand,
+  fleetLockCommand,
   rotateCommand,
   recoverCommand,
   restoreCommand,

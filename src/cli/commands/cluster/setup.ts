@@ -6,6 +6,7 @@ import { cas, renewCa } from "../../setup/certificates.js";
 import { addHosts, replaceHost } from "../../setup/change-hosts.js";
 import { inDirectory, readPlan, save } from "../../setup/directory.js";
 import type { Draft } from "../../setup/draft.js";
+import { openFleetLock } from "../../setup/fleet-lock.js";
 import { addAuditLog, addBackups, addFolders, addSecrets } from "../../setup/layout.js";
 import { clusterSteps, renewalSteps } from "../../setup/next-steps.js";
 import {
@@ -47,6 +48,7 @@ by default 2379. The next two ports are for peers and for metrics.`,
       "compose",
       "write a Compose project; the arguments are then the names of the members (default: m1 m2 m3)",
     ),
+    switchFlag("fleetlock", 'open FleetLock for Zincati, as "setup fleetlock" does later'),
   ],
   run: inDirectory(async (context, draft) => {
     const { host } = context;
@@ -60,6 +62,7 @@ by default 2379. The next two ports are for peers and for metrics.`,
     const plan = { ...(before ?? wanted), backups: wanted.backups };
     if (plan.backups !== undefined && before?.backups === undefined)
       addBackups(draft, bucketOf(plan) && bucketSettings(host.environment));
+    if (context.flags.bool("fleetlock")) openFleetLock(draft);
     addFolders(draft, plan, "none");
     const changed = await save(draft, context);
     const written = isNew ? draft.directory : changed.map((path) => draft.pathOf(path)).join(", ");

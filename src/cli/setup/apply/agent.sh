@@ -154,7 +154,7 @@ do_observe() {
 }
 
 do_fetch() {
-  for name in history generation {settings,members,bucket}.env {ca,peer-ca,server,peer}.crt revoked.crl; do
+  for name in history generation {settings,members,bucket}.env {ca,peer-ca,server,peer}.crt revoked.crl fleetlock-secrets.txt; do
     text "$name" "$etc/$name"
   done
 }

@@ -58,7 +58,12 @@ export function createMetricsHandler(
   options: MonitoringOptions & Pick<HttpOptions, "endpoints">,
 ): HttpHandler {
   const endpoints = new Map([...options.endpoints, ...monitoringEndpoints(member, registry, options)]);
-  return withPathTarget(withPlainPath(router(endpoints, options.log)));
+  return createBareHandler(endpoints, options.log);
+}
+
+/** The handler of a port that has nothing but these pages. */
+export function createBareHandler(pages: ReadonlyMap<string, Page>, log: Logger): HttpHandler {
+  return withPathTarget(withPlainPath(router(pages, log)));
 }
 
 type MonitoringOptions = Pick<HttpOptions, "log" | "prepareMetrics" | "refreshMetrics" | "refusal">;
@@ -103,7 +108,9 @@ async function servePage(page: Page, ...asked: Parameters<Endpoint>): Promise<vo
 
 function router(pages: ReadonlyMap<string, Page>, log: Logger): HttpHandler {
   return (request, response) => {
-    const { path, query } = targetOf(request);
+    const { path: asked, query } = targetOf(request);
+    // The segment for which "*" stands may be a secret, so the log gets the pattern.
+    const path = pages.has(asked) ? asked : asked.replace(/^\/[^/]+/, "/*");
     const page = pages.get(path);
     if (page === undefined) {
       respondNotFound(response);
