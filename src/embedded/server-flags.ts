@@ -227,7 +227,7 @@ export interface ServerFlags {
   readonly auditLogFileBytes?: number | undefined;
   /** Number of rotated files to keep. Default: 10 */
   readonly auditLogKeep?: number | undefined;
-  /** Name stuck watchers, and the users and prefixes that have a limit, in /metrics, which needs no login. Not in etcd. Default: false */
+  /** Name stuck watchers, unhealthy services and their hosts, and the users and prefixes that have a limit, in /metrics, which needs no login. Not in etcd. Default: false */
   readonly metricsNameClients?: boolean | undefined;
   /** Directory or s3://bucket/prefix for snapshots and the log archive (point-in-time recovery). Empty: no backups. */
   readonly backupDir?: string | undefined;
@@ -261,8 +261,10 @@ export interface ServerFlags {
   readonly rootPasswordFile?: string | undefined;
   /** Groups of machines, with the number that may reboot at once: default=1,workers=2. */
   readonly fleetlockGroups?: string | readonly string[] | undefined;
-  /** The user whose permissions FleetLock requests have. They are refused without one while authentication is on. */
+  /** The user whose permissions FleetLock requests have. This alone lets in whoever reaches the port. */
   readonly fleetlockUser?: string | undefined;
+  /** Serve FleetLock only under /SECRET/ at --listen-fleetlock-urls, without client certificates. One secret on each line. */
+  readonly fleetlockSecretFile?: string | undefined;
   /** The id that this machine sends in FleetLock requests. Default: derived from /etc/machine-id, as in Zincati. */
   readonly fleetlockMachineId?: string | undefined;
   /** Additional URLs for FleetLock alone. The client URLs serve it under /fleetlock/. */
