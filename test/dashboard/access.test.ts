@@ -226,7 +226,7 @@ test("a user with one prefix gets no button that cannot work, and reads why", as
   await check("operations", "role root may back up");
   await check("leases", "may write all keys of a lease may revoke it");
   await check("locks", "may write the keys of a lock may release it");
-  await check("services", "Services below /skydns/ and /services/ are missing");
+  await check("services", "you may not read all keys below /skydns/ and /services/");
   await check("reboots", "may read com.coreos.airlock/");
   await check("space", "You may read public/.");
   await page.getByRole("link", { name: "public/" }).click();

@@ -13,25 +13,30 @@ const bytesMax = 32 * 1024 * 1024;
 export type LiveEntry = readonly [key: string, pair: StoredPair];
 
 interface LiveEntries {
-  /** The entries in key order, without the prefix. Undefined until they were read. */
+  /** The entries with their whole keys. Undefined until all were read. */
   readonly value: readonly LiveEntry[] | undefined;
   /** The reason why the entries may be stale, or are missing. */
   readonly error: Error | undefined;
 }
 
-const nothing: LiveEntries = { value: undefined, error: undefined };
-
-/** The keys with this prefix, always as they are now. An empty prefix has none. */
-export function useLiveEntries(prefix: string): LiveEntries {
-  const [entries, setEntries] = useState(nothing);
+/** The keys with these prefixes, always as they are now. No prefix may begin with another. */
+export function useLiveEntries(prefixes: readonly string[]): LiveEntries {
+  const [copies, setCopies] = useState<ReadonlyMap<string, Partial<LiveEntries>>>(new Map());
   useEffect(() => {
     const stopped = new AbortController();
-    setEntries(prefix === "" ? { ...nothing, value: [] } : nothing);
-    if (prefix !== "")
-      void follow(prefix, stopped.signal, (news) => setEntries((old) => ({ ...old, ...news })));
+    setCopies(new Map());
+    for (const prefix of prefixes)
+      void follow(prefix, stopped.signal, (news) => {
+        if (!stopped.signal.aborted)
+          setCopies((old) => new Map(old).set(prefix, { ...old.get(prefix), ...news }));
+      });
     return () => stopped.abort();
-  }, [prefix]);
-  return entries;
+  }, [JSON.stringify(prefixes)]);
+  const parts = prefixes.map((prefix) => copies.get(prefix) ?? {});
+  return {
+    value: parts.every(({ value }) => value) ? parts.flatMap(({ value }) => value!) : undefined,
+    error: parts.find(({ error }) => error)?.error,
+  };
 }
 
 async function follow(
@@ -43,14 +48,15 @@ async function follow(
     try {
       const onConnectionChange = (error: Error | undefined): void => show({ error });
       const copy = await client.copies.open(prefix, (pair) => pair, { bytesMax, signal, onConnectionChange });
-      show({ value: [...copy], error: undefined });
+      const entries = () => Array.from(copy, ([key, pair]): LiveEntry => [prefix + key, pair]);
+      show({ value: entries(), error: undefined });
       let shown = copy.revision;
       for await (const _ of copy) {
         if (copy.revision === shown) continue;
         // By then, the copy has the other changes of a busy moment too.
         await pause(drawMs, signal);
         shown = copy.revision;
-        show({ value: [...copy] });
+        show({ value: entries() });
       }
     } catch (error) {
       if (!signal.aborted) show({ error: error as Error });

@@ -14,7 +14,14 @@ export function channel() {
 export function setMaxListeners(): void {}
 
 function unavailable(): never {
-  throw new Error("the dashboard has neither codecs of values nor those of gRPC");
+  throw new Error("the dashboard has no codecs of values or of gRPC, and registers no service");
 }
 
-export { unavailable as isDeepStrictEqual, unavailable as isUtf8 };
+export {
+  unavailable as createHash,
+  unavailable as isDeepStrictEqual,
+  unavailable as isIP,
+  unavailable as isIPv4,
+  unavailable as isIPv6,
+  unavailable as isUtf8,
+};

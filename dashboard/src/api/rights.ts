@@ -5,6 +5,7 @@ import { rangeOf } from "../../../src/base/collections/key-interval.js";
 import { fullGrants, grantsOfRoles } from "../../../src/core/auth/grants.js";
 import type { Role } from "../../../src/core/auth/records.js";
 import { Permission_Type } from "../../../src/gen/auth.js";
+import { prefixEnd, readableText, sameBytes, utf8 } from "./bytes.js";
 import { client } from "./client.js";
 import { usePolled } from "./polled.js";
 
@@ -37,6 +38,18 @@ export const RightsContext = createContext(rightsOf(undefined, "all"));
 
 export function useRights(): Rights {
   return useContext(RightsContext);
+}
+
+/** `prefix` if the user may read all its keys, and otherwise the longer prefixes that its permissions name. None begins with another. */
+export function readablePrefixes({ mayRead, permissions }: Rights, prefix: string): readonly string[] {
+  if (mayRead(utf8(prefix), prefixEnd(utf8(prefix)))) return [prefix];
+  const granted = permissions
+    .filter((one) => one.mayRead && sameBytes(one.end, prefixEnd(one.key)))
+    .flatMap(({ key }) => readableText(key) ?? [])
+    .filter((text) => text.startsWith(prefix));
+  return [...new Set(granted)].filter(
+    (text) => !granted.some((other) => other !== text && text.startsWith(other)),
+  );
 }
 
 /** Returns undefined until the first attempt has ended. While the roles cannot be read, pages offer everything. */

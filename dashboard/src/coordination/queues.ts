@@ -5,8 +5,8 @@
 
 import {
   airlockFolder,
-  airlockPrefix,
   groupOfKey,
+  groupsPrefix,
   locksmithPrefix,
   parseAirlock,
   parseLocksmith,
@@ -72,7 +72,7 @@ export async function loadQueues(leasesMax: number, signal: AbortSignal): Promis
 
 /** Loads the semaphores of FleetLock and of Flatcar's locksmith, as far as this user may read them. Errors: QuorateClientError. */
 export async function loadReboots({ mayRead }: Rights, signal: AbortSignal): Promise<readonly Queue[]> {
-  const prefixes = [airlockPrefix, locksmithPrefix].map(utf8).filter((key) => mayRead(key, prefixEnd(key)));
+  const prefixes = [groupsPrefix, locksmithPrefix].map(utf8).filter((key) => mayRead(key, prefixEnd(key)));
   const found = await Promise.all(prefixes.map((key) => range(key, { prefix: true, signal })));
   const pairs = found.flat();
   const keys = pairs.map(({ key }) => shownKey(key));

@@ -1,118 +1,126 @@
-/** The services that programs have written into the store, in the formats of `quorate service`. */
+/** The services in the store: the entries that readers get, joined with the records that registrars keep about their instances. */
 
 import { textOf } from "../../../src/client/live/key-text.js";
-import {
-  addressText,
-  type EntryReader,
-  readDnsEntry,
-  readGrpcEntry,
-  readRegistratorEntry,
-} from "../../../src/client/recipes/service-entries.js";
+import { addressText, type FoundEntry, splitAddress } from "../../../src/client/recipes/service-entries.js";
+import { type ServiceFormat, serviceFormats } from "../../../src/client/recipes/service-formats.js";
+import { joined, type ListedService, mergeEntries } from "../../../src/client/recipes/service-list.js";
+import { type Instance, isHealthy, readInstance } from "../../../src/fleet/rules/instances.js";
 import { KeyListOrder } from "../../../src/gen/quorate.js";
 import { shownKey } from "../api/bytes.js";
 import { client } from "../api/client.js";
 import type { LiveEntry } from "../api/live-entries.js";
 import { loadRevisionTimes } from "../operations/history-extent.js";
 
-interface Instance {
-  readonly key: string;
-  readonly address: string;
-  /** "0": the entry stays also if its program has died. */
-  readonly lease: string;
-}
-
-export interface Service {
-  readonly name: string;
-  readonly format: string;
-  readonly instances: readonly Instance[];
-  /** The instances that have disappeared, the latest first: the program has exited, or its check failed. Known only while the history has them. */
+export interface Service extends ListedService {
+  /** The titles of the formats in which its entries were found. */
+  readonly formats: readonly string[];
+  /** By address, the leases of the instances that have no record. "0": the entry stays also if its program has died. */
+  readonly leases: ReadonlyMap<string, string>;
+  /** If it has no instance at all: its last ones, the latest first. A record ends with its program, so only the history has them. */
   readonly gone: readonly GoneInstance[];
 }
 
 export interface GoneInstance {
-  readonly key: string;
+  readonly service: string;
   /** The address, as far as the key's name reveals it. */
   readonly address: string;
   /** The time when it disappeared; undefined if that is longer ago than this member knows. */
   readonly sinceMs: number | undefined;
 }
 
-/** Where programs write their entries, and how. */
-interface Format {
-  readonly name: string;
-  readonly prefix: string;
-  readonly read: EntryReader;
-  readonly serviceOf: (key: string) => string;
+export interface Format extends Pick<ServiceFormat, "nameOf" | "read"> {
+  readonly title: string;
+}
+
+interface Entry {
+  readonly service: string;
+  readonly format: string;
+  readonly found: FoundEntry;
+  readonly lease: bigint | undefined;
 }
 
 const goneMax = 1_000;
 
-const dnsPrefix = "/skydns/";
-const registratorPrefix = "/services/";
+const [dns, registrator, grpc] = serviceFormats(["dns", "registrator", "grpc"], {});
 
-/** The key up to its last slash. */
-function parent(key: string): string {
-  return key.slice(0, key.lastIndexOf("/"));
+/** The page covers all domains, and a format only one. */
+export const dnsPrefix = "/skydns/";
+export const registratorPrefix = registrator!.root("")!.key;
+const defaultDomainPrefix = dns!.root("")!.key;
+
+export const formats = {
+  dns: { ...dns!, title: "DNS", nameOf: dnsNameOf },
+  registrator: { ...registrator!, title: "registrator" },
+  grpc: { ...grpc!, title: "gRPC" },
+} as const satisfies Record<string, Format>;
+
+/** Outside the default domain, nothing says where the domain begins, so the name includes it. */
+function dnsNameOf(key: string): string {
+  if (key.startsWith(defaultDomainPrefix)) return dns!.nameOf(key);
+  return key.slice(dnsPrefix.length).split("/").slice(0, -1).reverse().join(".");
 }
 
-export const formats: readonly Format[] = [
-  {
-    name: "DNS",
-    prefix: dnsPrefix,
-    read: readDnsEntry,
-    serviceOf: (key) => parent(key).slice(dnsPrefix.length).split("/").reverse().join("."),
-  },
-  {
-    name: "registrator",
-    prefix: registratorPrefix,
-    read: readRegistratorEntry,
-    serviceOf: (key) => parent(key).slice(registratorPrefix.length),
-  },
-];
-
-/** Entries of gRPC have no prefix of their own in the store. */
-export function grpcFormat(prefix: string): Format {
-  return { name: "gRPC", prefix, read: readGrpcEntry, serviceOf: parent };
+/** Leaves out the keys that are no entries. */
+export function entriesOf({ title, nameOf, read }: Format, pairs: readonly LiveEntry[]): readonly Entry[] {
+  return pairs.flatMap(([key, { value, lease }]) => {
+    try {
+      const found = read(textOf(value));
+      return found === undefined ? [] : [{ service: nameOf(key), format: title, found, lease }];
+    } catch {
+      return [];
+    }
+  });
 }
 
-/** The services of one format, from its entries and what `loadGoneInstances` has found. */
-export function servicesOf(
-  format: Format,
-  entries: readonly LiveEntry[],
-  gone: readonly GoneInstance[],
-): readonly Service[] {
-  const services = new Map<string, { readonly instances: Instance[]; readonly gone: GoneInstance[] }>();
-  const serviceNamed = (name: string) => {
-    const known = services.get(name) ?? { instances: [], gone: [] };
-    services.set(name, known);
-    return known;
+/** The services that have instances. `stored`: the keys below `servicesPrefix`. */
+export function servicesOf(entries: readonly Entry[], stored: readonly LiveEntry[]): readonly Service[] {
+  const records = stored.flatMap(([key, { value, revision, lease }]) => {
+    const record = readInstance({ key, value: textOf(value), modRevision: Number(revision) });
+    return record === undefined ? [] : [{ ...record, lease }];
+  });
+  // A name in DNS may have a domain, and has no capitals. An entry shares its lease with its record, which has the name as it was registered.
+  const owners = new Map(records.map(({ lease, service }) => [lease, service]));
+  owners.delete(undefined);
+  const names = new Map(
+    entries
+      .filter(({ lease }) => owners.has(lease))
+      .map(({ service, lease }) => [service, owners.get(lease)]),
+  );
+  const entriesBy = Map.groupBy(entries, ({ service }) => names.get(service) ?? service);
+  const recordsBy = Map.groupBy(records, ({ service }) => service);
+  return [...new Set([...entriesBy.keys(), ...recordsBy.keys()])].map((name) =>
+    serviceOf(name, entriesBy.get(name) ?? [], recordsBy.get(name) ?? []),
+  );
+}
+
+function serviceOf(name: string, entries: readonly Entry[], records: readonly Instance[]): Service {
+  // The entries of a healthy instance may be where the page does not look, as those for gRPC are.
+  const recorded = records.filter(isHealthy).flatMap(({ address }) => splitAddress(address) ?? []);
+  const leases = new Map(entries.map(({ found, lease }) => [addressText(found), String(lease ?? 0)]));
+  for (const { address } of records) leases.delete(address);
+  return {
+    ...joined(name, mergeEntries([...recorded, ...entries.map(({ found }) => found)]), records),
+    formats: [...new Set(entries.map(({ format }) => format))],
+    leases,
+    gone: [],
   };
-  for (const entry of entries) {
-    const instance = instanceOf(entry, format);
-    if (instance !== undefined) serviceNamed(format.serviceOf(instance.key)).instances.push(instance);
-  }
-  const keys = new Set(entries.map(([key]) => format.prefix + key));
-  for (const instance of gone)
-    if (!keys.has(instance.key)) serviceNamed(format.serviceOf(instance.key)).gone.push(instance);
-  return [...services].map(([name, found]) => ({ name, format: format.name, ...found }));
 }
 
-function instanceOf([name, { value, lease }]: LiveEntry, { prefix, read }: Format): Instance | undefined {
-  try {
-    const entry = read(textOf(value));
-    return entry && { key: prefix + name, address: addressText(entry), lease: String(lease ?? 0) };
-  } catch {
-    return undefined;
-  }
+/** The services of which only the history knows. */
+export function goneServices(gone: readonly GoneInstance[], present: readonly Service[]): readonly Service[] {
+  // The name of a deleted entry may have a domain, which the name in a record lacks.
+  const starts = present.map(({ name }) => `${name.toLowerCase()}.`);
+  return [...Map.groupBy(gone, ({ service }) => service)]
+    .filter(([name]) => !starts.some((start) => `${name.toLowerCase()}.`.startsWith(start)))
+    .map(([name, last]) => ({ name, instances: [], formats: [], leases: new Map(), gone: last }));
 }
 
-/** Keys that do not exist any more, as far as the history reaches. Errors: QuorateClientError. */
+/** The entries below `prefix` that do not exist any more, as far as the history reaches. Errors: QuorateClientError. */
 export async function loadGoneInstances(
-  { prefix, read }: Format,
+  { nameOf }: Format,
+  prefix: string,
   signal: AbortSignal,
 ): Promise<readonly GoneInstance[]> {
-  // Below a prefix for gRPC, any other key may have been deleted.
-  if (read === readGrpcEntry) return [];
   const options = { signal, deleted: true, order: KeyListOrder.CHANGE, limit: BigInt(goneMax) };
   const [{ entries }, times] = await Promise.all([
     client.keys.list(prefix, options),
@@ -125,7 +133,7 @@ export async function loadGoneInstances(
       const at = times.findIndex(({ revision }) => revision >= Number(modRevision));
       // Before the first sample, it can have been at any time.
       const sinceMs = at > 0 ? times[at]!.atMs : at === 0 ? undefined : Date.now();
-      return { key, address: addressInKey(key), sinceMs };
+      return { service: nameOf(key), address: addressInKey(key), sinceMs };
     });
 }
 

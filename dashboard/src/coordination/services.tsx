@@ -1,20 +1,23 @@
 import { useState } from "preact/hooks";
 import { durationText } from "../../../src/base/text/quantities.js";
 import { isDenied } from "../../../src/client/errors.js";
-import { prefixEnd, utf8 } from "../api/bytes.js";
+import type { UnavailableInstance } from "../../../src/client/recipes/service-list.js";
+import { servicesPrefix } from "../../../src/fleet/rules/instances.js";
 import { useLiveEntries } from "../api/live-entries.js";
 import { usePolled } from "../api/polled.js";
-import { useRights } from "../api/rights.js";
+import { readablePrefixes, useRights } from "../api/rights.js";
 import { NotAllowed } from "../parts/not-allowed.js";
 import { Card, Page } from "../parts/page.js";
 import { Badge, Empty, Loaded } from "../parts/states.js";
 import { Table } from "../parts/table.js";
 import { type LeaseView, loadEachLease } from "./leases.js";
 import {
+  dnsPrefix,
+  entriesOf,
   formats,
-  type GoneInstance,
-  grpcFormat,
+  goneServices,
   loadGoneInstances,
+  registratorPrefix,
   type Service,
   servicesOf,
 } from "./services-data.js";
@@ -24,60 +27,68 @@ const leasesMax = 100;
 const shownMax = 50;
 const goneShownMax = 3;
 
-/** Facts about services that are not in their entries. */
-interface ServiceExtras {
-  /** The instances that are gone, one list for each format. */
-  readonly gone: readonly (readonly GoneInstance[])[];
-  /** The leases by id. */
-  readonly leases: ReadonlyMap<string, LeaseView>;
-}
+type LeasesById = ReadonlyMap<string, LeaseView>;
 
-/** The entries are always as they are now. The rest is asked for from time to time, and when they change. */
+/** The entries and the records are always as they are now. The rest is asked for from time to time, and when they change. */
 function useServices(grpcPrefix: string) {
-  const { mayRead } = useRights();
-  const all = [...formats, grpcFormat(grpcPrefix)];
-  const unreadable = all
-    .map(({ prefix }) => prefix)
-    .filter((prefix) => prefix !== "" && !mayRead(utf8(prefix), prefixEnd(utf8(prefix))));
-  const [dns, registrator, grpc] = all.map(({ prefix }) => (unreadable.includes(prefix) ? "" : prefix));
-  const found = [useLiveEntries(dns!), useLiveEntries(registrator!), useLiveEntries(grpc!)];
-  const leases = found.flatMap(({ value = [] }) => value.map(([, { lease }]) => String(lease ?? 0)));
-  const known = [...new Set(leases)].filter((id) => id !== "0").slice(0, leasesMax);
+  const rights = useRights();
+  const readable = (prefix: string) => (prefix === "" ? [] : readablePrefixes(rights, prefix));
+  const restricted = [dnsPrefix, registratorPrefix, servicesPrefix, grpcPrefix].filter(
+    (prefix) => prefix !== "" && !readable(prefix).includes(prefix),
+  );
+  const dns = useLiveEntries(readable(dnsPrefix));
+  const registrator = useLiveEntries(readable(registratorPrefix));
+  const records = useLiveEntries(readable(servicesPrefix));
+  const grpc = useLiveEntries(readable(grpcPrefix));
+  const entries = [
+    ...entriesOf(formats.dns, dns.value ?? []),
+    ...entriesOf(formats.registrator, registrator.value ?? []),
+    ...entriesOf(formats.grpc, grpc.value ?? []),
+  ];
+  const present = servicesOf(entries, records.value ?? []);
+  const ids = new Set(present.flatMap(({ leases }) => [...leases.values()]));
+  const known = [...ids].filter((id) => id !== "0").slice(0, leasesMax);
   const details = usePolled(
-    async (signal): Promise<ServiceExtras> => {
+    async (signal) => {
+      // Below a prefix for gRPC, any other key may have been deleted.
       const [views, ...gone] = await Promise.all([
         leasesOf(known, signal),
-        ...all.map((format) => (unreadable.includes(format.prefix) ? [] : loadGoneInstances(format, signal))),
+        ...readable(dnsPrefix).map((prefix) => loadGoneInstances(formats.dns, prefix, signal)),
+        ...readable(registratorPrefix).map((prefix) =>
+          loadGoneInstances(formats.registrator, prefix, signal),
+        ),
       ]);
-      return { gone, leases: new Map(views.map((lease) => [lease.id, lease])) };
+      return { gone: gone.flat(), leases: new Map(views.map((lease) => [lease.id, lease])) };
     },
     intervalMs,
-    [known.join(), found.map(({ value }) => value?.length).join()],
-  );
-  const services = all.flatMap((format, at) =>
-    servicesOf(format, found[at]!.value ?? [], details.value?.gone[at] ?? []),
+    [known.join(), present.length],
   );
   // A new prefix for gRPC does not hide the others while its entries are read.
-  const isRead = formats.every((_, at) => found[at]!.value !== undefined);
+  const isRead = [dns, registrator, records].every(({ value }) => value !== undefined);
+  const services = [...present, ...goneServices(details.value?.gone ?? [], present)].sort(
+    (a, b) => Number(isDown(b)) - Number(isDown(a)) || (a.name < b.name ? -1 : 1),
+  );
   return {
     ...details,
-    unreadable,
-    value:
-      isRead && details.value !== undefined
-        ? { services: services.toSorted((a, b) => (a.name < b.name ? -1 : 1)), leases: details.value.leases }
-        : undefined,
-    error: found.find(({ error }) => error !== undefined)?.error ?? details.error,
+    restricted,
+    value: isRead && details.value !== undefined ? { services, leases: details.value.leases } : undefined,
+    error: [dns, registrator, records, grpc, details].find(({ error }) => error !== undefined)?.error,
   };
 }
 
-/** Services that are found by name, and whether their addresses are still there. */
+/** True if it has instances, but no healthy one. */
+function isDown({ instances, unavailable }: Service): boolean {
+  return instances.length === 0 && unavailable !== undefined;
+}
+
+/** Services that are found by name, and the health of their instances. */
 export function Services() {
   const [grpcPrefix, setGrpcPrefix] = useState("");
   const services = useServices(grpcPrefix);
   return (
     <Page
       title="Services"
-      about="Addresses that programs have registered. One disappears when its program exits or its check fails."
+      about="Instances that programs have registered. Readers get only the healthy ones."
     >
       <input
         type="search"
@@ -86,15 +97,16 @@ export function Services() {
         value={grpcPrefix}
         onInput={({ currentTarget }) => setGrpcPrefix(currentTarget.value)}
       />
-      {services.unreadable.length > 0 && (
+      {services.restricted.length > 0 && (
         <NotAllowed>
-          Services below {services.unreadable.join(" and ")} are missing here: you may not read them.
+          Services and instances may be missing here: you may not read all keys below{" "}
+          {services.restricted.join(" and ")}.
         </NotAllowed>
       )}
       <Loaded from={services}>
         {({ services: found, leases }) =>
           found.length === 0 ? (
-            <Empty title={services.unreadable.length > 0 ? "No services that you may read" : "No services"}>
+            <Empty title={services.restricted.length > 0 ? "No services that you may read" : "No services"}>
               Register one: <code>quorate service register shop 10.0.0.7:8080 --check-http …</code>
             </Empty>
           ) : (
@@ -102,16 +114,20 @@ export function Services() {
               <Table
                 label="Services"
                 rows={found}
-                keyOf={({ name, format }) => `${format} ${name}`}
+                keyOf={({ name }) => name}
                 columns={[
-                  { title: "Service", sortBy: ({ name }) => name, cell: ({ name }) => name },
+                  {
+                    title: "Service",
+                    sortBy: ({ name }) => name,
+                    cell: ({ name }) => <bdi class="cell-name">{name}</bdi>,
+                  },
                   {
                     title: "State",
                     sortBy: ({ instances }) => instances.length,
                     cell: (service) => <State {...service} />,
                   },
-                  { title: "Addresses", cell: (service) => <Instances {...{ service, leases }} /> },
-                  { title: "Read by", cell: ({ format }) => format },
+                  { title: "Instances", cell: (service) => <Instances {...{ service, leases }} /> },
+                  { title: "Read by", cell: (service) => service.formats.join(", ") || undefined },
                 ]}
               />
             </Card>
@@ -136,37 +152,39 @@ async function leasesOf(ids: readonly string[], signal: AbortSignal): Promise<re
 function summaryOf(services: readonly Service[]): string {
   const down = services.filter(({ instances }) => instances.length === 0).length;
   const all = services.length === 1 ? "1 service" : `${services.length} services`;
-  return down === 0 ? `${all}, each with an address` : `${down} of ${all} without an address`;
+  return down === 0 ? `${all}, each with a healthy instance` : `${down} of ${all} without a healthy instance`;
 }
 
-function State({ instances, gone }: Service) {
-  if (instances.length === 0) return <Badge kind="warn">no instances</Badge>;
-  return (
-    <span>
-      <Badge kind="good">{instances.length === 1 ? "1 instance" : `${instances.length} instances`}</Badge>{" "}
-      {gone.length > 0 && <span class="quiet">{gone.length} gone</span>}
-    </span>
-  );
+function State(service: Service) {
+  const { instances, unavailable = [] } = service;
+  const healthy = instances.length;
+  if (isDown(service)) return <Badge kind="bad">no healthy instance</Badge>;
+  if (healthy === 0) return <Badge kind="warn">no instances</Badge>;
+  if (unavailable.length > 0)
+    return <Badge kind="warn">{`${healthy} of ${healthy + unavailable.length} healthy`}</Badge>;
+  return <Badge kind="good">{healthy === 1 ? "1 instance" : `${healthy} instances`}</Badge>;
 }
 
-function Instances({
-  service: { instances, gone },
-  leases,
-}: {
-  readonly service: Service;
-  readonly leases: ServiceExtras["leases"];
-}) {
+function Instances({ service, leases }: { readonly service: Service; readonly leases: LeasesById }) {
+  const { instances, unavailable = [], gone } = service;
   return (
-    <ul class="items">
-      {instances.slice(0, shownMax).map(({ key, address, lease }) => (
-        <li key={key}>
-          {address} <span class="quiet">{renewalText(lease, leases)}</span>
+    <ul class="items long">
+      {unavailable.slice(0, shownMax).map((instance) => (
+        <Unavailable key={`${instance.machine} ${instance.address}`} {...instance} />
+      ))}
+      {unavailable.length > shownMax && (
+        <li>and {unavailable.length - shownMax} more that are not healthy</li>
+      )}
+      {instances.slice(0, shownMax).map(({ address, hostName }) => (
+        <li key={address}>
+          <Location {...{ address, hostName }} />{" "}
+          <span class="quiet">{renewalText(service.leases.get(address), leases)}</span>
         </li>
       ))}
       {instances.length > shownMax && <li>and {instances.length - shownMax} more</li>}
-      {gone.slice(0, goneShownMax).map(({ key, address, sinceMs }) => (
-        <li key={key} class="quiet">
-          {address} gone{sinceMs !== undefined && `, ${durationText(Date.now() - sinceMs)} ago`}
+      {gone.slice(0, goneShownMax).map(({ address, sinceMs }, at) => (
+        <li key={at} class="quiet">
+          <bdi>{address}</bdi> gone{sinceMs !== undefined && `, ${durationText(Date.now() - sinceMs)} ago`}
         </li>
       ))}
       {gone.length > goneShownMax && <li class="quiet">and more that are gone</li>}
@@ -174,7 +192,38 @@ function Instances({
   );
 }
 
-function renewalText(lease: string, leases: ServiceExtras["leases"]): string {
+function Unavailable({ address, hostName, state, reason, sinceMs }: UnavailableInstance) {
+  const time = state === "unknown" ? "" : ` for ${durationText(Date.now() - sinceMs)}`;
+  return (
+    <li>
+      <Location {...{ address, hostName }} />{" "}
+      <Badge kind={state === "draining" ? "accent" : "bad"}>{state + time}</Badge> <bdi>{reason}</bdi>
+    </li>
+  );
+}
+
+function Location({
+  address,
+  hostName,
+}: {
+  readonly address: string;
+  readonly hostName: string | undefined;
+}) {
+  return (
+    <>
+      <bdi>{address}</bdi>
+      {hostName && (
+        <span class="quiet">
+          {" "}
+          on <bdi>{hostName}</bdi>
+        </span>
+      )}
+    </>
+  );
+}
+
+function renewalText(lease: string | undefined, leases: LeasesById): string {
+  if (lease === undefined) return "";
   if (lease === "0") return "stays until somebody deletes it";
   const found = leases.get(lease);
   return found ? `expires in ${durationText(found.leftSeconds * 1_000)} unless it is renewed` : "";

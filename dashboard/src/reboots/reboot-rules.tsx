@@ -12,6 +12,7 @@ import { DialogButton } from "../parts/dialog-button.js";
 import { Notice } from "../parts/states.js";
 import { addGroup, changeGroup } from "./reboots-data.js";
 
+const secondMs = 1_000;
 const minuteMs = 60_000;
 
 interface RulesProps {
@@ -32,6 +33,11 @@ function Rules({ settings, onChange }: RulesProps) {
         label="Pause after a machine came back, in minutes"
         value={settings.pauseMs / minuteMs}
         onChange={(minutes) => onChange({ ...settings, pauseMs: Math.round(minutes * minuteMs) })}
+      />
+      <NumberField
+        label="Time to drain, in seconds: a machine reboots this long after its instances have left discovery"
+        value={settings.drainMs / secondMs}
+        onChange={(seconds) => onChange({ ...settings, drainMs: Math.round(seconds * secondMs) })}
       />
       <label class="field">
         Only at these times, one in a line (empty: any time)

@@ -8,6 +8,7 @@ import type { SlotContext } from "../../../src/fleet/rules/refusals.js";
 import { freeSlot as endReboot } from "../../../src/fleet/rules/returns.js";
 import { airlockFolder, airlockPrefix } from "../../../src/fleet/rules/semaphore.js";
 import { hasWaiters, type MachineStatus, machinesOf } from "../../../src/fleet/rules/status.js";
+import { currentWaiters } from "../../../src/fleet/rules/waiters.js";
 import { allInstances } from "../../../src/fleet/survey.js";
 import { client } from "../api/client.js";
 import { loadCluster } from "../api/cluster.js";
@@ -28,9 +29,15 @@ const store = clusterStore(client);
 
 /** Errors: QuorateClientError. */
 export async function loadReboots(signal: AbortSignal): Promise<Reboots> {
-  const pairs = await store.read(airlockPrefix);
+  const reader = clusterStore(client, { signal });
+  const pairs = await reader.read(airlockPrefix);
   const { groups, problems } = readGroups(pairs);
-  const around = { ...(await surroundings(groups, signal)), pairs, instances: await allInstances(store) };
+  // A large fleet has megabytes of records. They are needed only to describe a machine.
+  const isIdle = groups.every(
+    (group) => group.semaphore.holders.length + currentWaiters(group, Date.now()).length === 0,
+  );
+  const instances = isIdle ? [] : await allInstances(reader);
+  const around = { ...(await surroundings(groups, signal)), pairs, instances };
   return { groups: groups.map((group) => ({ group, machines: machinesOf(group, around) })), problems };
 }
 

@@ -2,21 +2,20 @@
 
 import { durationText } from "../../../src/base/text/quantities.js";
 import { airlockPrefix } from "../../../src/fleet/rules/semaphore.js";
+import type { MachineStatus } from "../../../src/fleet/rules/status.js";
 import { prefixEnd, utf8 } from "../api/bytes.js";
 import { usePolled } from "../api/polled.js";
 import { useRights } from "../api/rights.js";
 import { AskFirst } from "../parts/dialog.js";
 import { NotAllowed } from "../parts/not-allowed.js";
 import { Card, Page } from "../parts/page.js";
-import { Badge, Empty, Loaded, Notice } from "../parts/states.js";
+import { Badge, Empty, Loaded, Notice, type Tone } from "../parts/states.js";
 import { Table } from "../parts/table.js";
 import type { PanelProps } from "../shell/panel-props";
 import { GroupRules, NewGroup } from "./reboot-rules.js";
 import { freeSlot, type GroupView, loadReboots, removeGroup } from "./reboots-data.js";
 
 const intervalMs = 5_000;
-
-type Machine = GroupView["machines"][number];
 
 interface GroupProps extends GroupView {
   readonly readOnly: boolean;
@@ -51,11 +50,9 @@ export function Reboots(props: PanelProps) {
                 <code>quorate reboot lock</code>.
               </Empty>
             )}
-            <div class="cards">
-              {groups.map((view) => (
-                <GroupCard key={view.group.name} {...view} readOnly={readOnly} onChanged={reboots.refresh} />
-              ))}
-            </div>
+            {groups.map((view) => (
+              <GroupCard key={view.group.name} {...view} readOnly={readOnly} onChanged={reboots.refresh} />
+            ))}
           </>
         )}
       </Loaded>
@@ -66,11 +63,12 @@ export function Reboots(props: PanelProps) {
 function GroupCard({ group, machines, readOnly, onChanged }: GroupProps) {
   const { name, semaphore, settings } = group;
   const free = Math.max(0, semaphore.slots - semaphore.holders.length);
-  const release = ({ machine, state }: Machine) =>
-    state !== "waits" && <Free {...{ machine, onChanged }} group={name} />;
+  const release = (status: MachineStatus) =>
+    status.state !== "waits" && <Free {...{ status, onChanged }} group={name} />;
   const times =
     settings.windows.length === 0 ? "at any time" : `${settings.windows.join(", ")} (${settings.timeZone})`;
   const pause = settings.pauseMs > 0 ? `, ${durationText(settings.pauseMs)} apart` : "";
+  const drain = `, ${durationText(settings.drainMs)} to drain`;
   return (
     <Card
       title={name}
@@ -83,7 +81,7 @@ function GroupCard({ group, machines, readOnly, onChanged }: GroupProps) {
         )
       }
     >
-      <p class="quiet inset">{`${free} of ${semaphore.slots} slots free, ${times}${pause}`}</p>
+      <p class="quiet inset">{`${free} of ${semaphore.slots} slots free, ${times}${pause}${drain}`}</p>
       {machines.length === 0 && <Empty title="No machine reboots or waits" />}
       {machines.length > 0 && (
         <Table
@@ -91,8 +89,8 @@ function GroupCard({ group, machines, readOnly, onChanged }: GroupProps) {
           rows={machines}
           keyOf={({ machine }) => machine}
           columns={[
-            { title: "Machine", cell: ({ machine }) => machine },
-            { title: "State", cell: stateOf },
+            { title: "Machine", cell: (status) => <Machine {...status} /> },
+            { title: "State", cell: (status) => <State {...status} /> },
             ...(readOnly ? [] : [{ title: "", cell: release }]),
           ]}
         />
@@ -101,13 +99,31 @@ function GroupCard({ group, machines, readOnly, onChanged }: GroupProps) {
   );
 }
 
-function stateOf({ state, sinceMs, reason }: Machine) {
+function Machine({ machine, host = machine }: MachineStatus) {
+  return (
+    <>
+      <bdi class="cell-name">{host}</bdi> {host !== machine && <bdi class="cell-name quiet">{machine}</bdi>}
+    </>
+  );
+}
+
+/** `otherwise` is shown if the machine has no reason to wait. */
+const states: Readonly<
+  Record<MachineStatus["state"], { readonly kind: Tone; readonly text: string; readonly otherwise?: string }>
+> = {
+  waits: { kind: "quiet", text: "waits", otherwise: "gets a slot when it asks again" },
+  drains: { kind: "accent", text: "drains", otherwise: "its instances leave discovery" },
+  reboots: { kind: "accent", text: "reboots" },
+  recovers: { kind: "warn", text: "recovers", otherwise: "is healthy again" },
+  overdue: { kind: "bad", text: "has not come back" },
+};
+
+function State({ state, sinceMs, reason }: MachineStatus) {
+  const { kind, text, otherwise } = states[state];
   const time = sinceMs === undefined ? "" : ` for ${durationText(Date.now() - sinceMs)}`;
-  if (state === "overdue") return <Badge kind="bad">{`has not come back${time}`}</Badge>;
-  if (state === "reboots") return <Badge kind="accent">{`reboots${time}`}</Badge>;
   return (
     <span>
-      <Badge kind="quiet">{`waits${time}`}</Badge> {reason || "gets a slot when it asks again"}
+      <Badge kind={kind}>{text + time}</Badge> <bdi class="long">{reason || otherwise}</bdi>
     </span>
   );
 }
@@ -117,19 +133,38 @@ interface ChangeProps {
   readonly onChanged: () => void;
 }
 
-function Free({ group, machine, onChanged }: ChangeProps & { readonly machine: string }) {
+function Free({ group, status, onChanged }: ChangeProps & { readonly status: MachineStatus }) {
+  const { machine, host = machine, state, reason } = status;
   return (
     <AskFirst
       label="Free…"
-      title={`Free the slot of ${machine}?`}
+      title={`Free the slot of ${host}?`}
       safe="Let it keep the slot"
       action="Free the slot"
       run={() => freeSlot(group, machine).then(onChanged)}
     >
-      <p>
-        <strong>Another machine of {group} may then reboot.</strong> If {machine} is still away, one more is
-        away than you allow. Free it if the machine is gone for good, or is back and did not say so.
-      </p>
+      {state === "recovers" && reason ? (
+        <>
+          <p class="long">
+            {host} is back, but <bdi>{reason}</bdi>. Its slot becomes free as soon as its services are healthy
+            again.
+          </p>
+          <p class="long">
+            <strong>
+              If you free it now, another machine of {group} may reboot, and the same update may break the
+              service there too.
+            </strong>{" "}
+            Free it if the service was retired on {host}, or if the update is not the cause.
+          </p>
+        </>
+      ) : (
+        <p class="long">
+          <strong>Another machine of {group} may then reboot.</strong>{" "}
+          {state === "drains"
+            ? `The instances of ${host} return to discovery. That does not cancel its request, so it may get a slot again at once.`
+            : `If ${host} is still away, one more is away than you allow, and nothing waits for its services to recover. Free it if the machine is gone for good, or is back and did not say so.`}
+        </p>
+      )}
     </AskFirst>
   );
 }

@@ -90,7 +90,7 @@ export function mergeEntries(entries: Iterable<FoundEntry>): readonly ServiceIns
 }
 
 /** An address that readers get is healthy, whatever a record says: another program may have registered it too. */
-function joined(
+export function joined(
   name: string,
   found: readonly ServiceInstance[],
   records: readonly Instance[],
