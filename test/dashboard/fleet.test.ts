@@ -5,6 +5,8 @@ import { expect, test } from "vitest";
 import { RebootLock, Services } from "../../src/client/recipes/index.js";
 import { settingsKey } from "../../src/fleet/rules/group.js";
 import { serviceFolder } from "../../src/fleet/rules/instances.js";
+import { quorumPrefix } from "../../src/fleet/rules/quorum.js";
+import { airlockPrefix, groupsPrefix } from "../../src/fleet/rules/semaphore.js";
 import { logIn, phone, startWithUsers, useDashboard } from "./browser.js";
 
 const dashboard = useDashboard();
@@ -55,7 +57,7 @@ test("an instance whose check fails stays listed once, with its host and its rea
   await page.getByText("Nothing is wrong").waitFor();
 });
 
-test("a user who may read one service sees that one, also while it is unhealthy", async () => {
+test("a user who may read one service sees that one, and changes groups without a right to write records", async () => {
   await using server = await startWithUsers();
   const root = server.client({ auth: { user: "root", password: "root's" } });
   for (const prefix of [serviceFolder("shop"), "/skydns/local/skydns/shop/"])
@@ -70,6 +72,16 @@ test("a user who may read one service sees that one, also while it is unhealthy"
   // Another program's entry has no record.
   await root.kv.put("/skydns/local/skydns/shop/x", '{"host":"10.0.0.2","port":80}');
   await row(page, /^shop 1 of 2 healthy.*10\.0\.0\.2:80 stays until/).waitFor();
+
+  await root.auth.roleGrantPermission("reader", "read", airlockPrefix, { prefix: true });
+  for (const prefix of [groupsPrefix, quorumPrefix])
+    await root.auth.roleGrantPermission("reader", "write", prefix, { prefix: true });
+  await page.reload();
+  await page.getByRole("link", { name: "Reboots" }).click();
+  await button(page, "Add a group…").click();
+  await page.getByLabel("Name").fill("web");
+  await button(page, "Add").click();
+  await page.getByText("1 of 1 slots free").waitFor();
 });
 
 test("a machine drains, reboots and does not recover, and the next one waits until a person frees its slot", async () => {
@@ -99,7 +111,7 @@ test("a machine drains, reboots and does not recover, and the next one waits unt
 
   const stop = new AbortController();
   const draining = a!.lock({ signal: stop.signal }).catch(() => {});
-  await row(page, / a drains for \d.*its instances leave discovery/)
+  await row(page, / a State drains for \d.*its instances leave discovery/)
     .getByText(hostname())
     .first()
     .waitFor();
@@ -118,10 +130,10 @@ test("a machine drains, reboots and does not recover, and the next one waits unt
   await using _broken = await register("a", failing);
   await a!.unlock();
   expect(await b!.tryLock()).toMatchObject({ mayReboot: false });
-  await row(page, / a recovers for \d.*api at a\.example\.org:80 is unhealthy/)
+  await row(page, / a State recovers for \d.*api at a\.example\.org:80 is unhealthy/)
     .getByText(output)
     .waitFor();
-  await row(page, / b waits for \d.*back but not healthy yet/).waitFor();
+  await row(page, / b State waits for \d.*back but not healthy yet/).waitFor();
   await button(page, "Free…").click();
   const question = page.getByRole("dialog");
   await question.getByText("the same update may break the service there too").waitFor();
@@ -129,5 +141,5 @@ test("a machine drains, reboots and does not recover, and the next one waits unt
   expect(await overflowing(page)).toEqual([]);
   await button(page, "Free the slot").click();
   await page.getByText("1 of 1 slots free").waitFor();
-  await row(page, / b waits for \d.*the service api would have 0 healthy instances/).waitFor();
+  await row(page, / b State waits for \d.*the service api would have 0 healthy instances/).waitFor();
 });

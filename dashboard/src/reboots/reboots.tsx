@@ -1,7 +1,8 @@
 /** Machines that reboot one after the other, in groups. */
 
 import { durationText } from "../../../src/base/text/quantities.js";
-import { airlockPrefix } from "../../../src/fleet/rules/semaphore.js";
+import { quorumPrefix } from "../../../src/fleet/rules/quorum.js";
+import { airlockPrefix, groupsPrefix } from "../../../src/fleet/rules/semaphore.js";
 import type { MachineStatus } from "../../../src/fleet/rules/status.js";
 import { prefixEnd, utf8 } from "../api/bytes.js";
 import { usePolled } from "../api/polled.js";
@@ -16,6 +17,8 @@ import { GroupRules, NewGroup } from "./reboot-rules.js";
 import { freeSlot, type GroupView, loadReboots, removeGroup } from "./reboots-data.js";
 
 const intervalMs = 5_000;
+/** The page changes no record of an instance. */
+const written = [groupsPrefix, quorumPrefix];
 
 interface GroupProps extends GroupView {
   readonly readOnly: boolean;
@@ -23,9 +26,10 @@ interface GroupProps extends GroupView {
 }
 
 export function Reboots(props: PanelProps) {
-  const allGroups = [utf8(airlockPrefix), prefixEnd(utf8(airlockPrefix))] as const;
+  const below = (prefix: string) => [utf8(prefix), prefixEnd(utf8(prefix))] as const;
   const { mayRead, mayWrite } = useRights();
-  const readOnly = props.readOnly || !mayRead(...allGroups) || !mayWrite(...allGroups);
+  const mayChange = mayRead(...below(airlockPrefix)) && written.every((one) => mayWrite(...below(one)));
+  const readOnly = props.readOnly || !mayChange;
   const reboots = usePolled(loadReboots, intervalMs);
   return (
     <Page
@@ -37,7 +41,7 @@ export function Reboots(props: PanelProps) {
         {({ groups, problems }) => (
           <>
             {readOnly && !props.readOnly && (
-              <NotAllowed>Only users who may write {airlockPrefix} may change the groups.</NotAllowed>
+              <NotAllowed>Only users who may write {written.join(" and ")} may change the groups.</NotAllowed>
             )}
             {problems.map((problem) => (
               <Notice key={problem} kind="bad">
@@ -46,8 +50,7 @@ export function Reboots(props: PanelProps) {
             ))}
             {groups.length === 0 && (
               <Empty title="No machine has asked yet">
-                Point Zincati to this address with <code>/fleetlock/</code> at its end, or use{" "}
-                <code>quorate reboot lock</code>.
+                Point Zincati to a member's FleetLock URL, or use <code>quorate reboot lock</code>.
               </Empty>
             )}
             {groups.map((view) => (
