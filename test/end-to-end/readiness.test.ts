@@ -59,7 +59,9 @@ longTest(
   async () => {
     const { withTls, restart, ready } = await started();
     const first = await restart(2, ...withTls(2));
-    await logged(first, unreachable);
+    expect(await Promise.race([logged(first, unreachable), logged(first, "may be a copy")])).toContain(
+      unreachable,
+    );
     await first.healthy();
     expect(await report(first)).toContain(`[-]peer_links failed: this member ${unreachable}`);
 

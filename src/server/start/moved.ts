@@ -30,8 +30,11 @@ export async function findMove(config: ServerConfig, logger: Logger): Promise<Mo
   if (logged === undefined || own === undefined) return undefined;
   const isListed = isLoggedOneOf([...cluster.values()].flat());
   const rows = logged.others.filter(({ id }) => !logged.removed?.has(id));
+  // A member whose flags only turn TLS on or off has not moved. It starts, and says that its stored URL does not reach it.
+  const withBothSchemes = (url: string) =>
+    ["http:", "https:"].map((scheme) => url.replace(/^https?:/, scheme));
   const hasUrl = (members: readonly StoredMember[], test: (url: string) => boolean): boolean =>
-    members.some(({ peerUrls }) => peerUrls.some(test));
+    members.some(({ peerUrls }) => peerUrls.flatMap(withBothSchemes).some(test));
   if (hasUrl(logged.own, isAdvertised) || hasUrl(rows, isListed)) return undefined;
   // A change of a member's URLs has neither its name nor its client URLs.
   const peers = [...Map.groupBy(rows, ({ id }) => id).values()].map((versions) => ({
