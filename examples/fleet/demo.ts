@@ -1,95 +1,110 @@
 /**
- * Three machines on this computer, and a store for them. A web server is spread over them. It survives a power cut, gets
- * a new version, is saved from a bad one, and goes on while a machine reboots.
+ * Three hosts on this computer, and a client that calls their service all the time. A bad update stops at the first host, and the next
+ * one reaches them all. No call fails.
  *
- *     node examples/fleet/demo.ts
+ *     node examples/fleet/demo.ts [HOSTS.env CALLER.env]
  */
 import { type ChildProcess, spawn } from "node:child_process";
-import { Resolver } from "node:dns/promises";
+import { once } from "node:events";
+import { mkdtempDisposableSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import { connectFromEnv } from "quorate/client";
 import { Services } from "quorate/recipes";
 import { startServer } from "quorate/testing";
-import { type Unit, untilFleet } from "./fleet.ts";
-import { freePort } from "./run-job.ts";
 
-const dnsServer = `127.0.0.1:${await freePort("127.0.0.1")}`;
-const store = await startServer({ dnsListen: dnsServer });
-const client = store.client();
-
-const machineProgram = join(import.meta.dirname, "machine.ts");
-const machines = new Map<string, ChildProcess>();
-function powerOn(name: string): void {
-  const env = { ...process.env, ENDPOINTS: new URL(store.endpoint).host };
-  // In a process group of its own, so that a power cut ends all that runs on the machine.
-  const machine = spawn("node", [machineProgram, name], { detached: true, env, stdio: "inherit" });
-  machines.set(name, machine);
-  // A machine ends by itself only to reboot.
-  machine.once("exit", (code) => code === 0 && powerOn(name));
-}
-function cutPower(name: string): void {
-  const machine = machines.get(name)!;
-  if (machine.exitCode === null && machine.signalCode === null) process.kill(-machine.pid!, "SIGKILL");
-}
-process.once("exit", () => [...machines.keys()].forEach(cutPower));
-for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(1));
-for (const name of ["a", "b", "c"]) powerOn(name);
-
-const never = new AbortController().signal;
+const names = ["a", "b", "c"];
 const say = (text: string): void => console.log(`\n--- ${text}`);
 
-const web = (version: string, more: Partial<Unit> = {}): Unit => ({
-  command: ["node", join(import.meta.dirname, "web.ts")],
-  env: { VERSION: version },
-  count: 3,
-  check: "/health",
-  ...more,
-});
-const deploy = (unit: Unit) => client.kv.put("fleet/units/web", JSON.stringify(unit));
+const [hostsFile, callerFile] = process.argv.slice(2);
+await using ownStore = hostsFile === undefined ? await startServer({ fleetlockGroups: "demo=1" }) : undefined;
+const access = ownStore ? { ETCDCTL_ENDPOINTS: ownStore.endpoint } : { CLIENT_ENV: hostsFile };
+await using client = ownStore?.client() ?? connectFromEnv(callerFile);
+const services = new Services(client);
+const flags = mkdtempDisposableSync(join(tmpdir(), "fleet-"));
 
-/** Resolves when three servers are found by name, and all of them have this version. */
-async function untilServed(version: string): Promise<void> {
-  for await (const instances of new Services(client).watch("web")) {
-    const ask = ({ address }: { address: string }) =>
-      fetch(`http://${address}/`).then((answer) => answer.text());
-    const answers = await Promise.all(instances.map((each) => ask(each).catch(() => "no answer")));
-    console.log(`web: ${answers.join(", ")}`);
-    if (answers.length === 3 && answers.every((answer) => answer === `version ${version}`)) return;
+/** What a host runs after its next reboot. */
+let release: Readonly<Record<string, string>> = { VERSION: "1" };
+const hosts = new Map<string, ChildProcess>();
+let isOver = false;
+
+function powerOn(name: string): void {
+  const REBOOT_FLAG = join(flags.path, name);
+  rmSync(REBOOT_FLAG, { force: true });
+  // A reboot kills the program, as a power cut would.
+  const settings = { MACHINE: name, GROUP: "demo", PORT: "0", REBOOT_FLAG, REBOOT: "kill -9 $PPID" };
+  const env = { ...access, ...settings, ...release, PATH: process.env.PATH };
+  const host = spawn(process.execPath, [join(import.meta.dirname, "host.ts")], { env, stdio: "inherit" });
+  hosts.set(name, host);
+  host.once("exit", (_, signal) => {
+    if (isOver) return;
+    if (signal !== "SIGKILL") throw new Error(`the host ${name} has failed`);
+    powerOn(name);
+  });
+}
+
+function installUpdate(next: typeof release): void {
+  release = next;
+  for (const name of names) writeFileSync(join(flags.path, name), "");
+}
+
+async function call(address: string): Promise<string> {
+  const answer = await fetch(`http://${address}/`);
+  if (!answer.ok) throw new Error(`HTTP status ${answer.status}`);
+  return answer.text();
+}
+
+let calls = 0;
+let failures = 0;
+
+/** Resolves the service and calls each instance, ten times a second, until `isDone` accepts their answers. */
+async function callUntil(isDone: (answers: readonly string[]) => boolean | Promise<boolean>): Promise<void> {
+  for (let shown = ""; ; await pause(100)) {
+    const instances = await services.resolve("hello");
+    const results = await Promise.allSettled(instances.map(({ address }) => call(address)));
+    const answers = results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
+    calls += results.length;
+    // No instance at all is a failure too, once there has been one.
+    if (calls > 0) failures += Math.max(results.length, 1) - answers.length;
+    const text = answers.toSorted().join(", ");
+    if (text !== shown) console.log(`hello answers: ${text}`);
+    shown = text;
+    if (await isDone(answers)) return;
   }
 }
 
-say("Three machines announce themselves");
-await untilFleet(client, (fleet) => fleet.machines.size === 3, never);
+const allRun = (version: string) => (answers: readonly string[]) =>
+  answers.filter((answer) => answer === `version ${version}`).length === names.length;
 
-say("Version 1 is spread over them");
-await deploy(web("1"));
-await untilServed("1");
+async function unhealthy() {
+  const [hello] = await services.list("hello");
+  return hello?.unavailable?.filter(({ state }) => state === "unhealthy") ?? [];
+}
 
-say("DNS finds them too");
-const resolver = new Resolver();
-resolver.setServers([dnsServer]);
-for (const { name, port } of await resolver.resolveSrv("web.skydns.local"))
-  console.log(`${name} at port ${port}`);
+process.once("exit", () => {
+  for (const host of hosts.values()) host.kill();
+  flags.remove();
+});
+for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(1));
 
-say("Power cut at machine b: its server moves");
-cutPower("b");
-await untilFleet(client, (fleet) => !fleet.machines.has("b"), never);
-await untilServed("1");
+say("Three hosts register their service");
+for (const name of names) powerOn(name);
+await callUntil(allRun("1"));
 
-say("Machine b is back. Version 2 replaces version 1, one server after the other");
-powerOn("b");
-await untilFleet(client, (fleet) => fleet.machines.has("b"), never);
-await deploy(web("2"));
-await untilServed("2");
+say("Version 2 fails its check");
+installUpdate({ VERSION: "2", BROKEN: "yes" });
+await callUntil(async () => (await unhealthy()).length > 0);
+// The others ask for their turn every 5 seconds.
+const askedAgainMs = performance.now() + 6_000;
+await callUntil(() => performance.now() > askedAgainMs);
+for (const { machine, reason } of await unhealthy())
+  console.log(`The update has stopped at ${machine}: ${reason}`);
 
-say("Version 3 fails its check, and is rolled back");
-await deploy(web("3", { env: { VERSION: "3", BROKEN: "yes" }, startSeconds: 2 }));
-await untilFleet(client, (fleet) => fleet.units.get("web")?.env?.VERSION === "2", never);
-await untilServed("2");
+say("Version 3 repairs that host, and then reaches the others");
+installUpdate({ VERSION: "3" });
+await callUntil(allRun("3"));
 
-say("Machine c reboots: it waits for the lock, and its server leaves first");
-await client.kv.put("fleet/reboots/c", "please");
-await untilFleet(client, (fleet) => !fleet.reboots.has("c"), never);
-await untilServed("2");
-
-say("Done");
-process.exit(0);
+isOver = true;
+for (const host of hosts.values()) if (host.kill()) await once(host, "exit");
+say(`${failures} of ${calls} calls have failed`);
