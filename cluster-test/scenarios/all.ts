@@ -19,6 +19,7 @@ import { runLeaseMass } from "./crowds/lease-mass.js";
 import { runWatchCrowd } from "./crowds/watch-crowd.js";
 import { degraded } from "./degraded/scenario.js";
 import { effects } from "./effects/scenario.js";
+import { fleetScenario } from "./fleet/scenario.js";
 import { greedy } from "./greedy/scenario.js";
 import { type JudgedReport, judgedByAll } from "./judged.js";
 import { kubeDay, kubeFailover, kubernetes } from "./kubernetes/scenarios.js";
@@ -34,7 +35,6 @@ import { mix } from "./mix/scenario.js";
 import { neverWorse } from "./never-worse/scenario.js";
 import { overload } from "./overload/scenario.js";
 import { plantedBugs } from "./planted/hunt.js";
-import { runReboots } from "./reboots.js";
 import type { Scenario } from "./scenario.js";
 import { runStandby } from "./standby/standby.js";
 import { runStandbyCrashes } from "./standby/standby-crashes.js";
@@ -51,23 +51,6 @@ const failpoints: Scenario = {
   name: "failpoints",
   about: "a member crashes at each failpoint under load: no acknowledged write is lost, all members agree",
   run: ({ binary, log }) => runFailpointLoop(binary, { names: failpointNames, log }),
-};
-
-const reboots: Scenario = {
-  name: "reboots",
-  about:
-    "fifty machines reboot through members of which one is killed each minute: never too many, each has its turn",
-  run: ({ binary, rounds, log }) =>
-    runReboots(binary, {
-      machines: 50,
-      slots: 3,
-      rounds: rounds ?? 2,
-      rebootMs: 5_000,
-      askMs: 2_000,
-      killEveryMs: 60_000,
-      timeoutMs: 3_600_000,
-      log,
-    }),
 };
 
 const rollingRestart: Scenario = {
@@ -334,7 +317,7 @@ const alerts: Scenario = {
 
 export const scenarios: readonly Scenario[] = [
   failpoints,
-  reboots,
+  fleetScenario,
   workQueue,
   rollingRestart,
   renewal,

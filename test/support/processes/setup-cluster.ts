@@ -6,7 +6,7 @@ import { freePortRow } from "../network/ports.js";
 import { patienceMs } from "../patience.js";
 import { makeTempDir, type TempDir } from "../temp-dir.js";
 import { TestProcess } from "./child-process.js";
-import { requireOurBinary } from "./server-binary.js";
+import { requireOurBinary, type ServerBinary } from "./server-binary.js";
 
 /** The paths of the files with which a client connects. */
 export interface ClientFiles {
@@ -26,6 +26,8 @@ interface StartOptions {
   readonly dataOf?: string;
   readonly folder?: string | undefined;
   readonly env?: Readonly<Record<string, string>>;
+  /** Default: this checkout's build. */
+  readonly binary?: ServerBinary;
 }
 
 /** The variables in a file that systemd would read. */
@@ -39,6 +41,7 @@ export function startFromFolder(
   folder: string,
   dataDir: string,
   env: Readonly<Record<string, string>> = {},
+  binary = requireOurBinary(),
 ): TestProcess {
   const files = ["settings.env", "members.env"].map((name) => join(folder, name)).filter(existsSync);
   const variables: Record<string, string> = Object.assign({}, ...files.map(readVariables), env);
@@ -46,7 +49,7 @@ export function startFromFolder(
     name,
     value.replace("/etc/quorate", folder).replace("/var/lib/quorate", dataDir),
   ]);
-  return new TestProcess(requireOurBinary().path, [], {
+  return new TestProcess(binary.path, [], {
     env: { ETCD_DATA_DIR: dataDir, ...Object.fromEntries(settings) },
   });
 }
@@ -142,8 +145,8 @@ export class SetupCluster implements AsyncDisposable {
   }
 
   /** Also restarts a member that has ended, on its data. `dataOf`: the address that it had before a move. */
-  startMember(host: string, { dataOf = host, folder, env }: StartOptions = {}): TestProcess {
-    const member = startFromFolder(folder ?? this.folderOf(host), this.dataDirOf(dataOf), env);
+  startMember(host: string, { dataOf = host, folder, env, binary }: StartOptions = {}): TestProcess {
+    const member = startFromFolder(folder ?? this.folderOf(host), this.dataDirOf(dataOf), env, binary);
     this.members.set(host, member);
     return member;
   }
