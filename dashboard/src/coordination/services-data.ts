@@ -1,10 +1,15 @@
 /** The services in the store: the entries that readers get, joined with the records that registrars keep about their instances. */
 
 import { textOf } from "../../../src/client/live/key-text.js";
-import { addressText, type FoundEntry, splitAddress } from "../../../src/client/recipes/service-entries.js";
+import { addressText, type FoundEntry } from "../../../src/client/recipes/service-entries.js";
 import { type ServiceFormat, serviceFormats } from "../../../src/client/recipes/service-formats.js";
-import { joined, type ListedService, mergeEntries } from "../../../src/client/recipes/service-list.js";
-import { type Instance, isHealthy, readInstance } from "../../../src/fleet/rules/instances.js";
+import {
+  healthyAddresses,
+  joined,
+  type ListedService,
+  mergeEntries,
+} from "../../../src/client/recipes/service-list.js";
+import { type Instance, readInstance } from "../../../src/fleet/rules/instances.js";
 import { KeyListOrder } from "../../../src/gen/quorate.js";
 import { shownKey } from "../api/bytes.js";
 import { client } from "../api/client.js";
@@ -95,7 +100,7 @@ export function servicesOf(entries: readonly Entry[], stored: readonly LiveEntry
 
 function serviceOf(name: string, entries: readonly Entry[], records: readonly Instance[]): Service {
   // The entries of a healthy instance may be where the page does not look, as those for gRPC are.
-  const recorded = records.filter(isHealthy).flatMap(({ address }) => splitAddress(address) ?? []);
+  const recorded = healthyAddresses(records);
   const leases = new Map(entries.map(({ found, lease }) => [addressText(found), String(lease ?? 0)]));
   for (const { address } of records) leases.delete(address);
   return {

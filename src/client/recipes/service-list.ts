@@ -1,13 +1,19 @@
 /** The list of services: the entries that readers get, joined with what the registrars say about their instances. */
 import { utf8Bytes, utf8Text } from "../../base/bytes.js";
 import { type KeySpan, oneKey, prefixSpan } from "../../base/collections/key-interval.js";
-import { type Instance, readInstance, serviceFolder, servicesPrefix } from "../../fleet/rules/instances.js";
+import {
+  type Instance,
+  isHealthy,
+  readInstance,
+  serviceFolder,
+  servicesPrefix,
+} from "../../fleet/rules/instances.js";
 import { escapeQuery } from "../../fleet/rules/semaphore.js";
 import { commonSpans } from "../changes/history.js";
 import { isDenied } from "../errors.js";
 import type { CallOptions, KeyValue, QuorateClient } from "../index.js";
 import { namingKeys } from "./denied-keys.js";
-import { addressText, type FoundEntry } from "./service-entries.js";
+import { addressText, type FoundEntry, splitAddress } from "./service-entries.js";
 import type { KeySelector, ServiceFormat } from "./service-formats.js";
 
 /** One address of a service, with the details of its entries. */
@@ -75,7 +81,12 @@ export async function listServices(start: string, deps: ListDeps): Promise<reado
   );
   return [...new Set([...entries.keys(), ...records.keys()])]
     .sort()
-    .map((name) => joined(name, mergeEntries(entries.get(name) ?? []), records.get(name) ?? []))
+    .map((name) => {
+      const own = records.get(name) ?? [];
+      // A service whose entries were not searched must not seem to have only its sick instances.
+      const unsearched = own.every(isHealthy) ? [] : healthyAddresses(own);
+      return joined(name, mergeEntries([...unsearched, ...(entries.get(name) ?? [])]), own);
+    })
     .filter(({ instances, unavailable }) => instances.length > 0 || unavailable !== undefined);
 }
 
@@ -110,6 +121,10 @@ export function joined(
       : [{ address, state, reason, ...healthOf(record) }];
   });
   return { name, instances, ...(unavailable.length > 0 && { unavailable: unavailable.sort(byItsAddress) }) };
+}
+
+export function healthyAddresses(records: readonly Instance[]): readonly FoundEntry[] {
+  return records.filter(isHealthy).flatMap(({ address }) => splitAddress(address) ?? []);
 }
 
 function healthOf({ machine, hostName, sinceMs }: Instance): InstanceHealth {

@@ -77,6 +77,16 @@ describe("an instance whose check fails", () => {
     expect(await services.list()).toEqual([]);
   });
 
+  test("does not hide the healthy ones of a format that is not searched", async () => {
+    const { client, command } = await startFleet();
+    const services = new Services(client, { formats: ["grpc"] });
+    await using _a = await services.register("mail", "a:1");
+    await using _b = await services.register("mail", "b:1", {
+      check: () => Promise.reject(new Error("down")),
+    });
+    expect(await command("service list")).toMatch(/^mail a:1\nmail b:1 unhealthy /);
+  });
+
   test("changes its state only after enough results in a row", async () => {
     const { host } = await startFleet();
     const results = [..."++-+++--+---+-+++"];
