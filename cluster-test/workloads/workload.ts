@@ -70,6 +70,16 @@ export interface ClientsOptions<Client> {
   readonly open: (at: number) => Client;
 }
 
+/** All clients of this process wait for it between two steps. */
+let rest: Promise<void> | undefined;
+
+/** Lets all clients rest, until the result is called. */
+export function restClients(): () => void {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  rest = promise;
+  return resolve;
+}
+
 /** Clients that repeat a step until they are stopped. */
 export class Clients<Client extends AsyncDisposable> {
   private readonly loops: readonly Promise<void>[];
@@ -86,6 +96,7 @@ export class Clients<Client extends AsyncDisposable> {
       while (!signal.aborted) {
         await step(client, `c${at + 1}`, signal);
         await delay(restMs);
+        await rest;
       }
     });
     // `stop` reports the error.

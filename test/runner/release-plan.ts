@@ -38,12 +38,6 @@ export const releasePlan: Plan = [
       mix("--self-managed"),
       "the guarantees hold while members rebuild wiped volumes",
     ),
-    check("container", scenario("container --memory-mib 256"), "a member survives a full container"),
-    check(
-      "container-large",
-      scenario("container --memory-mib 1024 --faults random-keys,long-leased-keys"),
-      "it also survives one of 1 GiB",
-    ),
   ],
   [
     check(
@@ -60,6 +54,12 @@ export const releasePlan: Plan = [
       "release",
       packageTest(["release"]),
       "two builds of the release are equal byte for byte, and its packages for arm64 serve a write",
+    ),
+    check("container", scenario("container --memory-mib 256"), "a member survives a full container"),
+    check(
+      "container-large",
+      scenario("container --memory-mib 1024 --faults large-values,long-leased-keys"),
+      "it also survives one of 1 GiB",
     ),
   ],
 ];

@@ -3,6 +3,7 @@
 import { writeFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Access } from "../../../test/support/clients/access.js";
+import { isQuietHost } from "../../../test/support/pauses.js";
 import { type ClusterOptions, ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { Availability, windowOf } from "../../checkers/availability.js";
@@ -23,7 +24,7 @@ import { Workloads, workloadNames } from "../../workloads/all.js";
 import type { CheckedWorkload } from "../../workloads/chapters.js";
 import { Users } from "../../workloads/users.js";
 import { requestBytesMax } from "../../workloads/watches.js";
-import { callMs } from "../../workloads/workload.js";
+import { callMs, restClients } from "../../workloads/workload.js";
 import { Writers } from "../../workloads/writers.js";
 import type { Judged } from "../judged.js";
 import { MixFailure } from "./failure.js";
@@ -76,6 +77,8 @@ export function historyPathOf(reportPath: string): string {
 }
 
 const putsBetween = 20;
+/** A cluster that has its share of a core has recovered from a bout long before. */
+const recoveryMsUsual = 60_000;
 /** Each may use the keys that begin with its name and a slash. */
 const workloadUsers = ["writer", "availability", ...workloadNames];
 
@@ -282,6 +285,7 @@ class MixRun {
       // The clients need the whole time, also in a bout with few faults.
       const run = () =>
         Promise.all([this.nemesis.bout(here), this.standby?.nemesis.bout(there), delay(boutMs)]);
+      using _ = this.restIfLate(boutMs);
       const checkRebuilds = this.field.isSelfManaged ? await expectRebuilds(this.field) : undefined;
       const window = windowOf(here, plan);
       await (window === undefined ? run() : availability.observe(window, run));
@@ -294,6 +298,25 @@ class MixRun {
         return;
       }
     }
+  }
+
+  /**
+   * This process runs the clients, and relays the members' links. On a starved host, the clients make a handshake between members take longer than
+   * its timeout, again and again. So they rest while a recovery is overdue. A quiet host must recover under their load.
+   */
+  private restIfLate(boutMs: number): Disposable {
+    let resume = (): void => {};
+    const rest = (): void => {
+      this.options.log("the recovery is late, so the clients rest until its end");
+      resume = restClients();
+    };
+    const timer = isQuietHost ? undefined : setTimeout(rest, boutMs + recoveryMsUsual);
+    return {
+      [Symbol.dispose]() {
+        clearTimeout(timer);
+        resume();
+      },
+    };
   }
 
   /** Writes the page. Throws if a promise was broken. */
