@@ -7,7 +7,7 @@ import type { QuorateClient } from "../client/index.js";
 import { clusterStore } from "../client/recipes/reboots/cluster-store.js";
 import { type ClientAt, upTimeoutMs } from "../client/recipes/reboots/voters.js";
 import { RecipeError } from "../client/recipes/recipe-error.js";
-import { readMachineIds } from "../fleet/machine-ids.js";
+import { readMachineIds, thisMachine } from "../fleet/machine-ids.js";
 import { ConflictError, changeStore } from "../fleet/reboot-store.js";
 import type { Change } from "../fleet/rules/change.js";
 import { defaultGroup } from "../fleet/rules/group.js";
@@ -51,11 +51,11 @@ export async function readIfAllowed(client: QuorateClient, prefix: string): Prom
   }
 }
 
-/** Returns the machine that the arguments name, or this one: by its id for Zincati, or for locksmith. */
+/** Returns the machine that the arguments name, or this one: as its services name it, or by its id for locksmith. */
 export function machineOf({ positional, flags }: CommandContext): string {
   if (positional.length > 1) throw badArguments("expected at most one machine");
-  const id = positional[0] ?? readMachineIds()?.[flags.bool("locksmith") ? "locksmith" : "zincati"];
-  if (id === undefined || id === "") throw badArguments("name the machine: this one has no /etc/machine-id");
+  const id = positional[0] ?? (flags.bool("locksmith") ? readMachineIds()?.locksmith : thisMachine());
+  if (id === undefined || id === "") throw badArguments("name the machine");
   return id;
 }
 

@@ -36,12 +36,12 @@ export async function instancesFor(
   return distinct(sample);
 }
 
-/** The instances of the machines that are back from these reboots. */
+/** The instances of the machines that have come back from these reboots. */
 export async function instancesAfter(
   store: Records,
   reboots: readonly Reboot[],
 ): Promise<readonly Instance[]> {
-  const returned = reboots.filter(({ phase }) => phase === "back");
+  const returned = reboots.filter(({ isRecovering }) => isRecovering);
   const found: Instance[] = [];
   for (const reboot of returned) found.push(...(await instancesOf(store, reboot)));
   return distinct(found);

@@ -1,13 +1,14 @@
 /** `quorate service` on a real etcd, as a user runs it. */
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
-import { createReadStream } from "node:fs";
+import { createReadStream, existsSync } from "node:fs";
 import { rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { connect } from "../../src/client/index.js";
 import { Services } from "../../src/client/recipes/index.js";
+import { serviceFolder } from "../../src/fleet/rules/instances.js";
 import { startProxy } from "../client/breaking-proxy.js";
 import { etcdVersion, startEtcd } from "../client/real-etcd.js";
 import { type Outcome, type RunOptions, run } from "../support/fakes/fake-host.js";
@@ -154,6 +155,29 @@ describe.skipIf(etcdVersion === undefined)(`quorate service${reason}`, () => {
     await expect
       .poll(async () => String((await quorate(["list", "db", at()])).out))
       .toMatch(/ unhealthy on .*: check failed: connect ECONN/);
+    running.stop();
+    await running.ended;
+  });
+
+  test("a command may write to /dev/stderr, and leave a process behind", async () => {
+    await using directory = await makeTempDir("check");
+    const pipe = join(directory.path, "pipe");
+    execFileSync("mkfifo", [pipe]);
+    const check = `--check=set -e; echo checking >/dev/stderr; { read line <${pipe}; echo late; echo done >${pipe}2; } &`;
+    const running = register([
+      "old",
+      "10.0.0.9:1",
+      check,
+      "--check-interval=1h",
+      "--check-timeout=1h",
+      "--min-healthy=2",
+    ]);
+    await untilAt("old", "10.0.0.9:1");
+    await writeFile(pipe, "\n");
+    await expect.poll(() => existsSync(`${pipe}2`)).toBe(true);
+    expect(String((await client.kv.get(serviceFolder("old"), { prefix: true })).kvs[0]?.value)).toContain(
+      '"minimum":2',
+    );
     running.stop();
     await running.ended;
   });

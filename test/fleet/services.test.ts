@@ -9,7 +9,6 @@ import { drainKey, drainOf } from "../../src/fleet/rules/reboot.js";
 import { freeSlot } from "../../src/fleet/rules/returns.js";
 import { airlockKey } from "../../src/fleet/rules/semaphore.js";
 import { serviceRefusals } from "../../src/fleet/rules/services.js";
-import { takeSlot } from "../../src/fleet/rules/slots.js";
 import { machinesOf } from "../../src/fleet/rules/status.js";
 import { instancesFor, servicesDown } from "../../src/fleet/survey.js";
 import { runs } from "../support/vitest/runs.js";
@@ -74,7 +73,7 @@ describe("a service's minimum", () => {
   test("takes nothing that it cannot read for a spare instance, for no instance, or for a free group", () => {
     const fleet = fleetWith("a");
     fleet.put(instanceKey("shop", "b", "b:80"), "no JSON");
-    expect(fleet.take("a").refusal?.text).toContain("its record cannot be read");
+    expect(fleet.take("a").refusal?.detail).toBe("its record cannot be read");
     expect(fleet.take("b").next).toBe("drain");
     const other = fleetWith("a", "b");
     other.put(airlockKey("workers"), "no JSON");
@@ -97,7 +96,11 @@ describe("a drain", () => {
     const fleet = fleetWith("a", "b");
     fleet.take("a");
     fleet.register("shop", "b", "unhealthy");
-    expect(fleet.endDrain("a").refusal?.text).toContain("b.example [b]: check failed");
+    expect(fleet.endDrain("a").refusal).toMatchObject({
+      text: expect.stringContaining("b.example [b] is not healthy"),
+      detail: "check failed",
+    });
+    expect(fleet.group.waiters).toMatchObject([{ id: "a" }]);
     expect([holders(fleet), drainOf("a", fleet.pairs), fleet.group.record.returnedMs]).toEqual([
       [],
       undefined,
@@ -155,9 +158,10 @@ test("two machines that have postponed their reboots do not wait for each other"
     fleet.put(drainKey(machine), undefined);
     fleet.register("shop", machine, "healthy");
   }
-  const late = takeSlot(fleet.group, "b", fleet.around);
+  // Each may still act on its answer.
+  expect(fleet.take("b").refusal?.reason).toBe("minimum");
   expect(fleet.take("a").next).toBe("drain");
-  expect([fleet.commit(late.change), fleet.take("b").refusal?.reason]).toEqual([false, "minimum"]);
+  expect(fleet.take("b").refusal?.reason).toBe("minimum");
 });
 
 describe("a machine that is back", () => {
@@ -175,7 +179,8 @@ describe("a machine that is back", () => {
     const reason = "shop at a:80 is unhealthy: check failed";
     expect(fleet.take("b").refusal).toEqual({
       reason: "recovery",
-      text: `a.example [a] has rebooted, and ${reason}`,
+      text: `a.example [a] has rebooted, and shop at a:80 is unhealthy`,
+      detail: "check failed",
     });
     expect(machinesOf(fleet.group, fleet.around)[0]).toMatchObject({
       host: "a.example",
@@ -189,11 +194,33 @@ describe("a machine that is back", () => {
     const fleet = broken();
     fleet.configure({ slots: 1, freeOverdue: true });
     fleet.heldForMs = () => Infinity;
-    expect(fleet.take("d").refusal?.text).toContain("back but not healthy yet");
+    expect(fleet.take("d").refusal?.text).toContain("not healthy again yet");
     expect(fleet.take("a").refusal).toBeUndefined();
+    expect(fleet.take("d").refusal?.reason).toBe("full");
+    fleet.configure({ slots: 5 });
+    expect(fleet.take("b").refusal?.reason).toBe("recovery");
     fleet.giveBack("a");
     expect(holders(fleet)).toEqual(["a"]);
   });
+
+  test.each([
+    ["full", { slots: 0 }],
+    ["window", { windows: ["Sun 00:00-01:00"] }],
+    ["quorum", {}],
+  ])(
+    "reboots again only as a new reboot would, whatever its first one has ignored: %s",
+    (reason, settings) => {
+      const fleet = fleetWith("a", "b");
+      fleet.take("a", ["times", "quorum"]);
+      fleet.endDrain("a");
+      fleet.register("shop", "a", "unhealthy");
+      fleet.giveBack("a");
+      fleet.configure({ slots: 5, ...settings });
+      fleet.voters = ["a", "b", "c"].map((id) => ({ id, name: id, isUp: id !== "c", brokenLinks: [] }));
+      for (const { id } of fleet.voters) fleet.put(machineKey(id), id);
+      expect(fleet.take("a").refusal?.reason).toBe(reason);
+    },
+  );
 
   test.each([
     [

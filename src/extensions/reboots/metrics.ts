@@ -85,7 +85,9 @@ function show(
       .gauge("quorate_reboot_longest_wait_seconds", name)
       .set(secondsSince(waiters[0]?.sinceMs ?? Infinity));
     // Without names, machines share a series, and the last one sets it.
-    const back = group.reboots.filter(({ phase }) => phase === "back").sort((a, b) => b.sinceMs - a.sinceMs);
+    const back = group.reboots
+      .filter(({ isRecovering }) => isRecovering)
+      .sort((a, b) => b.sinceMs - a.sinceMs);
     for (const reboot of back)
       for (const { service, problem } of shortfallsOf(reboot, returned)) {
         const labels = [name, label(reboot.hostName || reboot.machine), label(service), problem];

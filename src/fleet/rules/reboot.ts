@@ -8,6 +8,7 @@
  * |---|---|---|
  * | The machine gets its slot, and no answer yet | taken | draining |
  * | Its instances have left, and readers had time to notice | told | rebooting |
+ * | It asks again instead, and is refused | refused | |
  * | It reports that it is back | back | |
  * | Its instances are healthy again, and the slot is free | | |
  *
@@ -23,7 +24,9 @@ export type Guard = "times" | "quorum" | "services";
 export interface Reboot {
   readonly machine: string;
   readonly hostName: string;
-  readonly phase: "taken" | "told" | "back";
+  readonly phase: "taken" | "told" | "refused" | "back";
+  /** True once it has come back without all its services. That stays through a second reboot, until they are healthy. */
+  readonly isRecovering: boolean;
   /** When the phase began. */
   readonly sinceMs: number;
   /** The services of the machine, each with the number of its instances that must be healthy afterwards. */
@@ -54,19 +57,23 @@ export function allReboots(pairs: readonly Pair[]): readonly Reboot[] {
 
 /** Errors: RebootDataError. */
 export function parseReboot({ key, value }: Pair): Reboot {
-  const { machine, hostName, phase, sinceMs, services, revision, ignores } = parseObject(key, value);
+  const { machine, hostName, phase, isRecovering, sinceMs, services, revision, ignores } = parseObject(
+    key,
+    value,
+  );
   const isName = (name: unknown): name is string => typeof name === "string" && name.isWellFormed();
   const isValid =
     isName(machine) &&
     key.endsWith(`/reboots/${escapeQuery(machine)}`) &&
     typeof hostName === "string" &&
-    (phase === "taken" || phase === "told" || phase === "back") &&
+    ["taken", "told", "refused", "back"].includes(phase as string) &&
+    typeof isRecovering === "boolean" &&
     [sinceMs, revision].every(Number.isFinite) &&
     Array.isArray(ignores) &&
     Array.isArray(services) &&
     services.every((one) => Array.isArray(one) && isName(one[0]) && Number.isInteger(one[1]));
   if (!isValid) throw new RebootDataError(`${key} is no record of a reboot`);
-  return { machine, hostName, phase, sinceMs, services, revision, ignores } as Reboot;
+  return { machine, hostName, phase, isRecovering, sinceMs, services, revision, ignores } as Reboot;
 }
 
 /** Adds the machine's present instances to those that must return. */
@@ -88,6 +95,13 @@ export interface Shortfall {
   /** "missing": too few instances have registered again. */
   readonly problem: "unhealthy" | "missing";
   readonly text: string;
+  /** The output of its check. */
+  readonly detail?: string | undefined;
+}
+
+/** The text with its detail, for those who may list the services. */
+export function detailed({ text, detail }: Pick<Shortfall, "text" | "detail">): string {
+  return detail ? `${text}: ${detail}` : text;
 }
 
 /** Instances are counted, because they may return at other addresses. */
@@ -100,7 +114,12 @@ export function shortfallsOf(reboot: Reboot, instances: readonly Instance[]): re
     if (sick === undefined)
       return [{ service, problem: "missing", text: `${service} has not registered again` }];
     return [
-      { service, problem: "unhealthy", text: `${service} at ${sick.address} is unhealthy: ${sick.reason}` },
+      {
+        service,
+        problem: "unhealthy",
+        text: `${service} at ${sick.address} is unhealthy`,
+        detail: sick.reason,
+      },
     ];
   });
 }

@@ -14,6 +14,8 @@ export interface Refusal {
   readonly reason: "full" | "pause" | "window" | QuorumRefusal["reason"] | ServiceRefusal["reason"];
   /** The reason for people to read, with the machines that are in the way. */
   readonly text: string;
+  /** The output of a check. A caller of FleetLock has no login, and does not get it. */
+  readonly detail?: string | undefined;
 }
 
 export interface SlotContext {
@@ -69,8 +71,20 @@ export function groupRefusals(
   return refusals;
 }
 
+/**
+ * The reasons why a machine that has a slot must not reboot now. It has passed the rule against spreading a bad update, and would otherwise give up
+ * whenever another machine has just returned. One that is back asks for a new reboot, so a closed window and a group without slots stop it.
+ */
+export function holderRefusals(group: Group, id: string, around: SlotContext): readonly Refusal[] {
+  const isClosed = ({ reason }: Refusal) =>
+    reason === "window" || (reason === "full" && group.semaphore.slots === 0);
+  const closed =
+    rebootOf(group, id)?.phase === "back" ? groupRefusals(group, id, around).filter(isClosed) : [];
+  return [...closed, ...harmsOf(id, around, []).filter(({ reason }) => reason !== "recovery")];
+}
+
 /** What the reboot would do to the store and to the services. `expired`: the holders that lose their slots if `id` gets one. */
-export function harmsOf(id: string, around: SlotContext, expired: readonly string[]): readonly Refusal[] {
+function harmsOf(id: string, around: SlotContext, expired: readonly string[]): readonly Refusal[] {
   const { voters, pairs, instances } = around;
   const quorum = quorumRefusal(id, voters, pairs, expired);
   return [...(quorum === undefined ? [] : [quorum]), ...serviceRefusals(id, instances, pairs)];
@@ -106,7 +120,7 @@ export function roundedDuration(ms: number): string {
 
 /** A machine that is back with a broken service is not overdue. If it lost its slot, a bad update would go on to the next one. */
 function absentHolders(group: Group): readonly string[] {
-  return group.semaphore.holders.filter((id) => rebootOf(group, id)?.phase !== "back");
+  return group.semaphore.holders.filter((id) => !rebootOf(group, id)?.isRecovering);
 }
 
 function isFull({ slots, holders }: Semaphore): boolean {
@@ -126,7 +140,7 @@ function fullText(group: Group, id: string, nowMs: number): string {
     const reboot = rebootOf(group, holder);
     const name = reboot === undefined ? holder : labelOf(reboot);
     const heldMs = heldSinceMs(group, holder);
-    const state = reboot?.phase === "back" ? ", back but not healthy yet" : "";
+    const state = reboot?.isRecovering ? ", not healthy again yet" : "";
     return heldMs === undefined ? name : `${name} (for ${roundedDuration(nowMs - heldMs)}${state})`;
   });
   const more = holders.length > shown.length ? ` and ${holders.length - shown.length} more` : "";

@@ -15,9 +15,9 @@ export function reportBack(group: Group, id: string, around: ReturnContext): Cha
   if (reboot === undefined || shortfallsOf(reboot, instances).length === 0)
     return freeSlot(group, id, "returned", nowMs);
   if (reboot.phase === "back" && drainOf(id, pairs) === undefined) return undefined;
-  const back: Reboot = reboot.phase === "back" ? reboot : { ...reboot, phase: "back", sinceMs: nowMs };
-  const writes = [{ key: rebootKey(group.name, id), value: JSON.stringify(back) }, endOfDrain(id)];
-  return joined(groupChange(group, group.semaphore, {}, nowMs), { writes });
+  const sinceMs = reboot.phase === "back" ? reboot.sinceMs : nowMs;
+  // An override was for one reboot.
+  return withoutDrain(group, { ...reboot, phase: "back", isRecovering: true, sinceMs, ignores: [] }, nowMs);
 }
 
 /** Ends a machine's reboot, or its wait for one. "freed": a person does that, whatever its services do. */
@@ -26,11 +26,12 @@ export function freeSlot(
   id: string,
   kind: "returned" | "freed",
   nowMs: number,
+  note?: string,
 ): Change | undefined {
   const own = group.waiters.filter((waiter) => waiter.id === id);
   const writes = own.map(() => ({ key: waitingKey(group.name, id), value: undefined }));
   if (!group.semaphore.holders.includes(id)) return writes.length === 0 ? undefined : joined({ writes });
-  return joined(release(group, id, { returnedMs: nowMs, events: [event(nowMs, kind, id)] }, nowMs), {
+  return joined(release(group, id, { returnedMs: nowMs, events: [event(nowMs, kind, id, note)] }, nowMs), {
     writes,
   });
 }
@@ -44,8 +45,8 @@ export function cancelReboot(
 ): Change | undefined {
   const reboot = rebootOf(group, id);
   if (reboot?.phase === "taken") return giveUp(group, id, why, nowMs);
-  if (reboot === undefined || drainOf(id, pairs) === undefined) return undefined;
-  return joined(groupChange(group, group.semaphore, {}, nowMs), { writes: [endOfDrain(id)] });
+  if (reboot === undefined || (reboot.phase !== "told" && drainOf(id, pairs) === undefined)) return undefined;
+  return withoutDrain(group, reboot.phase === "told" ? { ...reboot, phase: "refused" } : reboot, nowMs);
 }
 
 /** Ends one reboot that is over, although no machine will say so. Members call it regularly, and each request for a slot does first. */
@@ -81,6 +82,15 @@ function giveUp(group: Group, id: string, why: string, nowMs: number): Change {
 function release(group: Group, id: string, record: Partial<GroupRecord>, nowMs: number): Change {
   const semaphore = withoutHolder(group.semaphore, id);
   return joined(groupChange(group, semaphore, record, nowMs), forgetReboots(group, [id]));
+}
+
+function withoutDrain(group: Group, reboot: Reboot, nowMs: number): Change {
+  const { machine } = reboot;
+  const writes = [
+    { key: rebootKey(group.name, machine), value: JSON.stringify(reboot) },
+    endOfDrain(machine),
+  ];
+  return joined(groupChange(group, group.semaphore, {}, nowMs), { writes });
 }
 
 function endOfDrain(machine: string) {

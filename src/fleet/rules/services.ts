@@ -12,6 +12,7 @@ export interface ServiceRefusal {
   /** "minimum": too few instances would be left. "recovery": the service has not survived the reboot of another machine. */
   readonly reason: "minimum" | "recovery";
   readonly text: string;
+  readonly detail?: string | undefined;
 }
 
 /** Returns why the machine `id` must not reboot now. A sample of the instances is enough: see `instancesFor` in ../survey.ts. */
@@ -26,12 +27,12 @@ export function serviceRefusals(
   if (away instanceof RebootDataError)
     return [{ reason: "minimum", text: `it is not known which machines reboot: ${away.message}` }];
   const broken = away.reboots
-    .filter(({ phase }) => phase === "back")
+    .filter(({ isRecovering }) => isRecovering)
     .flatMap((reboot) =>
       shortfallsOf(reboot, instances)
         .filter(({ service }) => minimums.has(service))
-        .map(({ text }): ServiceRefusal => {
-          return { reason: "recovery", text: `${labelOf(reboot)} has rebooted, and ${text}` };
+        .map(({ text, detail }): ServiceRefusal => {
+          return { reason: "recovery", text: `${labelOf(reboot)} has rebooted, and ${text}`, detail };
         }),
     );
   const short = [...minimums].flatMap(([service, minimum]) => {
@@ -57,15 +58,16 @@ export interface Away {
 }
 
 /**
- * A machine that has a slot also counts on a holder whose drain has ended, because that one must drain again before it reboots. Otherwise two
- * machines that have postponed their reboots could wait for each other for ever.
+ * A machine that has a slot also counts on a holder that is back or was refused, because that one must ask again before it reboots. Otherwise
+ * two machines that have postponed their reboots could wait for each other for ever.
  */
 export function awayBeside(id: string, pairs: readonly Pair[]): Away | RebootDataError {
   try {
     const machines = new Set(allHolders(pairs));
     const hasSlot = machines.delete(id);
     const reboots = allReboots(pairs).filter(({ machine }) => machines.has(machine));
-    for (const { machine } of reboots)
+    const staying = reboots.filter(({ phase }) => phase === "back" || phase === "refused");
+    for (const { machine } of staying)
       if (hasSlot && drainOf(machine, pairs) === undefined) machines.delete(machine);
     return { machines, reboots };
   } catch (error) {
@@ -93,7 +95,7 @@ function belowMinimum(
   const absent = others.find((other) => !isSpare(other, away)) ?? rebooting[0];
   const lack = `the service ${service} would have ${spare} healthy instances, and needs ${minimum}`;
   if (absent === undefined) return { reason: "minimum", text: lack };
-  const why =
-    "reason" in absent && !away.machines.has(absent.machine) ? `: ${absent.reason}` : " holds a slot";
-  return { reason: "minimum", text: `${lack}; ${labelOf(absent)}${why}` };
+  const isSick = "reason" in absent && !away.machines.has(absent.machine);
+  const text = `${lack}; ${labelOf(absent)} ${isSick ? "is not healthy" : "holds a slot"}`;
+  return { reason: "minimum", text, ...(isSick && { detail: absent.reason }) };
 }

@@ -19,7 +19,7 @@ import {
 } from "./reboot.js";
 import {
   expiredHolders,
-  harmsOf,
+  holderRefusals,
   isIgnored,
   type Refusal,
   rebootOf,
@@ -28,7 +28,7 @@ import {
 } from "./refusals.js";
 import { cancelReboot, endFinished, forgetReboots } from "./returns.js";
 import { type Pair, withHolder, withoutHolder } from "./semaphore.js";
-import { forget, refused } from "./waiters.js";
+import { forget, noteWait, refused } from "./waiters.js";
 
 export interface Plan {
   /** Undefined if nothing has to be written. */
@@ -78,10 +78,17 @@ export function endDrain(group: Group, id: string, waitedFor: Pair | undefined, 
   const drain = drainOf(id, around.pairs);
   if (reboot === undefined || drain === undefined || drain.modRevision !== waitedFor?.modRevision)
     return { change: undefined, next: "ask again" };
-  const refusal = harmsToHolder(id, around).find((one) => !isIgnored(one, reboot.ignores));
-  if (refusal !== undefined) return { change: cancelReboot(group, id, refusal.text, around), refusal };
+  const { nowMs } = around;
+  const refusals = holderRefusals(group, id, around);
+  const refusal = refusals.find((one) => !isIgnored(one, reboot.ignores));
+  if (refusal !== undefined) {
+    const writes = reboot.phase === "taken" ? noteWait(group, id, nowMs) : [];
+    return { change: joined(cancelReboot(group, id, refusal.text, around) ?? {}, { writes }), refusal };
+  }
+  const isOnRecord = group.record.events.findLast(({ subject }) => subject === id)?.note !== undefined;
+  const events = refusals.length === 0 || isOnRecord ? [] : [granted(id, refusals, nowMs)];
   const step = tell(group, remember(reboot, instancesOf(id, around)), around);
-  return { change: joined(groupChange(group, group.semaphore, {}, around.nowMs), step) };
+  return { change: joined(groupChange(group, group.semaphore, { events }, nowMs), step) };
 }
 
 /** Its answer was lost, its reboot was postponed, or it reboots once more. Its instances may be in discovery again. */
@@ -94,7 +101,7 @@ function askWithSlot(group: Group, id: string, around: SlotContext, ignores: rea
   const old: Reboot = known ?? { ...newReboot(id, nowMs, []), phase: "told" };
   const reboot = { ...old, ignores: [...new Set([...old.ignores, ...ignores])] };
   const step = nextStep(group, reboot, own, around);
-  const harms = own.some(isWorking) ? harmsToHolder(id, around) : [];
+  const harms = holderRefusals(group, id, around);
   const refusal = harms.find((one) => !isIgnored(one, reboot.ignores));
   if (refusal !== undefined) return { change: cancelReboot(group, id, refusal.text, around), refusal };
   const overridden = harms.filter((one) => !isIgnored(one, old.ignores));
@@ -110,11 +117,6 @@ function askWithSlot(group: Group, id: string, around: SlotContext, ignores: rea
       step.change,
     ),
   };
-}
-
-/** A holder has passed the rule against spreading a bad update. It would otherwise give up whenever another machine has just returned. */
-export function harmsToHolder(id: string, around: SlotContext): readonly Refusal[] {
-  return harmsOf(id, around, []).filter(({ reason }) => reason !== "recovery");
 }
 
 /** Begins a drain, or tells the machine at once if no reader can know of its instances. */
@@ -164,7 +166,16 @@ function afterLastGrant(id: string, { pairs, nowMs }: SlotContext): Change {
 }
 
 function newReboot(machine: string, sinceMs: number, ignores: readonly Guard[]): Reboot {
-  return { machine, hostName: "", phase: "taken", sinceMs, services: [], revision: 0, ignores };
+  return {
+    machine,
+    hostName: "",
+    phase: "taken",
+    isRecovering: false,
+    sinceMs,
+    services: [],
+    revision: 0,
+    ignores,
+  };
 }
 
 function instancesOf(id: string, { instances }: SlotContext): readonly Instance[] {

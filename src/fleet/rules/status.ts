@@ -1,9 +1,15 @@
 /** The machines of a reboot group that reboot or wait, and what holds each one back. */
 import { type Group, heldSinceMs } from "./group.js";
 import { machineId } from "./quorum.js";
-import { drainOf, shortfallsOf } from "./reboot.js";
-import { isIgnored, overdueHolders, rebootOf, refusalsOf, type SlotContext } from "./refusals.js";
-import { harmsToHolder } from "./slots.js";
+import { detailed, drainOf, shortfallsOf } from "./reboot.js";
+import {
+  holderRefusals,
+  isIgnored,
+  overdueHolders,
+  rebootOf,
+  refusalsOf,
+  type SlotContext,
+} from "./refusals.js";
 import { currentWaiters } from "./waiters.js";
 
 export interface MachineStatus {
@@ -35,7 +41,12 @@ export function machinesOf(group: Group, around: SlotContext): readonly MachineS
   };
   const holders = group.semaphore.holders.map((id) => ({ ...named(id), ...holderStatus(group, id, around) }));
   const waiters = currentWaiters(group, around.nowMs).map(({ id, sinceMs }): MachineStatus => {
-    return { ...named(id), state: "waits", sinceMs, reason: refusalsOf(group, id, around)[0]?.text ?? "" };
+    return {
+      ...named(id),
+      state: "waits",
+      sinceMs,
+      reason: refusalsOf(group, id, around).map(detailed)[0] ?? "",
+    };
   });
   return [...holders, ...waiters];
 }
@@ -46,12 +57,11 @@ function holderStatus(group: Group, id: string, around: SlotContext): Omit<Machi
   const drain = drainOf(id, around.pairs);
   if (reboot !== undefined && drain?.value === "draining") return { state: "drains", sinceMs };
   if (reboot?.phase === "back") {
-    const reasons = shortfallsOf(reboot, around.instances).map(({ text }) => text);
+    const reasons = shortfallsOf(reboot, around.instances).map(detailed);
     return { state: "recovers", sinceMs: reboot.sinceMs, reason: reasons.join("; ") };
   }
   const state = overdueHolders(group, around.nowMs).includes(id) ? "overdue" : "reboots";
-  // Its instances have returned, and this keeps it from draining again.
-  const harms = reboot !== undefined && drain === undefined ? harmsToHolder(id, around) : [];
-  const harm = harms.find((one) => !isIgnored(one, reboot!.ignores));
-  return { state, sinceMs, ...(harm && { reason: harm.text }) };
+  const refusals = reboot?.phase === "refused" ? holderRefusals(group, id, around) : [];
+  const refusal = refusals.find((one) => !isIgnored(one, reboot!.ignores));
+  return { state, sinceMs, ...(refusal && { reason: detailed(refusal) }) };
 }

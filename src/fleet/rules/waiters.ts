@@ -16,23 +16,26 @@ export function currentWaiters({ waiters }: Group, nowMs: number): readonly Wait
   return waiters.filter(({ askedMs }) => nowMs - askedMs < forgottenMs);
 }
 
-/** The writes after a refused request: the machine's wait, and corrections of outdated data. */
-export function refused(group: Group, id: string, nowMs: number): Change | undefined {
-  const { semaphore, storedSlots, record } = group;
+/** Writes down that a machine waits, unless that is known. */
+export function noteWait(group: Group, id: string, nowMs: number): readonly Write[] {
   const own = group.waiters.find((waiter) => waiter.id === id);
   const isKnown = own !== undefined && nowMs - own.askedMs >= 0 && nowMs - own.askedMs < recordedMs;
   const isForgotten = own !== undefined && nowMs - own.askedMs >= forgottenMs;
   const hasRoom = own !== undefined || group.waiters.length < rebootLimits.waitersMax;
   const firstMs = own === undefined || isForgotten ? nowMs : Math.min(own.sinceMs, nowMs);
   const waiter: Waiter = { id, sinceMs: firstMs, askedMs: nowMs };
-  const waiting =
-    isKnown || !hasRoom ? [] : [{ key: waitingKey(group.name, id), value: JSON.stringify(waiter) }];
+  return isKnown || !hasRoom ? [] : [{ key: waitingKey(group.name, id), value: JSON.stringify(waiter) }];
+}
+
+/** The writes after a refused request: the machine's wait, and corrections of outdated data. */
+export function refused(group: Group, id: string, nowMs: number): Change | undefined {
+  const { semaphore, storedSlots, record } = group;
   const isOutdated =
     storedSlots !== semaphore.slots ||
     record.returnedMs > nowMs ||
     semaphore.holders.some((holder) => heldSinceMs(group, holder) === undefined);
-  const others = { ...group, waiters: group.waiters.filter((other) => other !== own) };
-  const writes = [...waiting, ...forget(others, nowMs, undefined)];
+  const others = { ...group, waiters: group.waiters.filter((other) => other.id !== id) };
+  const writes = [...noteWait(group, id, nowMs), ...forget(others, nowMs, undefined)];
   if (isOutdated) return joined(groupChange(group, semaphore, {}, nowMs), { writes });
   return writes.length === 0 ? undefined : { unchanged: [], writes };
 }

@@ -131,6 +131,7 @@ describe("a machine with a service", () => {
 
     const reason = "shop at 10.0.0.1:80 is unhealthy: no database";
     expect(await zincati("pre-reboot", "host2")).toMatchObject({ status: 423, kind: "failed_lock_service" });
+    expect((await zincati("pre-reboot", "host2")).value).not.toContain("no database");
     expect(await command("reboot lock host2")).toContain(reason);
     expect(await new RebootLock(client, { machine: "host3" }).tryLock()).toMatchObject({ mayReboot: false });
     expect(await command("reboot status")).toMatch(
@@ -174,9 +175,15 @@ describe("a machine with a service", () => {
     expect(await command(`reboot unlock ${hostname()} --when-healthy`)).toContain(
       "shop has not registered again",
     );
-    expect(await command(`reboot unlock ${hostname()}`)).toBe("freed the slot in group default\n");
+    expect(await command(`reboot unlock ${hostname()}`)).toMatch(
+      /^freed the slot in group default\nalthough shop has not/,
+    );
+    expect(await command("reboot history")).toContain("was unlocked by a person, although shop has not");
     await Promise.all([host(1), host(2)]);
     expect(await command(`reboot lock ${hostname()}`)).toContain("2 machines have the host name");
+    expect(await command("reboot lock host1.example")).toContain(
+      "Warning: no service is registered on a machine named host1.example",
+    );
   });
 });
 

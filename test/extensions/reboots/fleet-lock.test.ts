@@ -221,6 +221,11 @@ test("machines of members reboot only while the store keeps its quorum", async (
   expect(refused).toMatchObject({ status: 423, kind: "failed_lock_store_quorum" });
   expect(refused.value).toContain("others are down or about to reboot: m1");
   expect(await command("reboot lock host1")).toContain("lose its quorum");
+  expect(await command("reboot lock host1 --ignore-quorum")).toBe("host1 may reboot\n");
+  expect(await command("reboot history")).toMatch(
+    /host1 +got a slot by an override, although the store would lose/,
+  );
+  await command("reboot unlock host1");
   expect(await ask(1, "pre-reboot", "worker")).toEqual(granted);
   for (const id of ["host0", "worker"]) await ask(1, "steady-state", id);
   expect(await ask(2, "pre-reboot", "host1")).toEqual(granted);

@@ -5,7 +5,7 @@ import { pause } from "../../../base/timers.js";
 import type { QuorateClient } from "../../../client/index.js";
 import { askMs, RebootLock } from "../../../client/recipes/reboots/reboot-lock.js";
 import { isTransient } from "../../../client/retry.js";
-import { readMachineIds } from "../../../fleet/machine-ids.js";
+import { readMachineIds, thisMachine } from "../../../fleet/machine-ids.js";
 import { changeLocksmith, locksmithGroups, readLocksmith } from "../../../fleet/rules/locksmith.js";
 import { locksmithPrefix, withHolder, withoutHolder } from "../../../fleet/rules/semaphore.js";
 import type { CommandContext, Subcommand } from "../../command.js";
@@ -32,7 +32,7 @@ export const rebootLockCommand: Subcommand = {
   summary: "Takes a slot for a machine that is about to reboot",
   description: `Takes a slot for a machine that is about to reboot, by default for this one, and takes its instances out of discovery.
 If it gets no slot, the exit code is 1 and the reason is printed. A machine that has a slot may ask again. "reboot history"
-shows each rule that was ignored.`,
+shows each rule that was ignored. With --locksmith, only the number of slots counts.`,
   examples: "quorate reboot lock --wait && systemctl reboot",
   flags: [
     groupFlag,
@@ -62,16 +62,17 @@ shows each rule that was ignored.`,
 
 /** Returns the reason if the machine gets no slot. */
 async function takeFromGroup(
-  { flags, session: open }: CommandContext,
+  { flags, host, session: open }: CommandContext,
   machine: string,
   asking: Asking,
 ): Promise<string | undefined> {
   const session = await open();
   const group = flags.text("group") || undefined;
   const lock = new RebootLock(session.client(), { group, machine, clientAt: memberClients(session) });
+  const onWarning = ({ message }: Error): void => host.error(`Warning: ${escapeControls(message)}\n`);
   const ignore = Object.entries(overrides).flatMap(([flag, rule]) => (flags.bool(flag) ? [rule] : []));
-  if (flags.bool("wait")) return void (await lock.lock({ ...asking, ignore }));
-  const answer = await lock.tryLock({ ...asking, ignore });
+  if (flags.bool("wait")) return void (await lock.lock({ ...asking, ignore, onWarning }));
+  const answer = await lock.tryLock({ ...asking, ignore, onWarning });
   return answer.mayReboot ? undefined : answer.reason;
 }
 
@@ -117,8 +118,7 @@ holds none. Without a name, this machine reports that it has started, and keeps 
   ],
   async run({ positional, flags, session, host }) {
     if (positional.length > 1) throw badArguments("expected at most one machine");
-    const ids = positional.length === 0 ? Object.values(readMachineIds() ?? {}) : positional;
-    if (ids.length === 0) throw badArguments("name the machine: this one has no /etc/machine-id");
+    const ids = positional.length === 0 ? Object.values(readMachineIds() ?? [thisMachine()]) : positional;
     const client = (await session()).client();
     const force = positional.length > 0 && !flags.bool("when-healthy");
     const lines = (
@@ -132,8 +132,11 @@ holds none. Without a name, this machine reports that it has started, and keeps 
 /** Returns a line for each group in which the machine had a slot. */
 async function free(client: QuorateClient, machine: string, force: boolean): Promise<readonly string[]> {
   const lines = (await new RebootLock(client, { machine }).unlock({ force })).flatMap(({ group, awaited }) =>
-    awaited.length === 0
-      ? [`freed the slot in group ${group}`]
+    awaited.length === 0 || force
+      ? [
+          `freed the slot in group ${group}`,
+          ...awaited.map((text) => `although ${text}; other machines may now reboot`),
+        ]
       : [
           `the slot in group ${group} is free once the services are healthy again: ${awaited.join("; ")}`,
           shell`to free it now: quorate reboot unlock ${machine}`,

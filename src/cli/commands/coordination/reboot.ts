@@ -43,7 +43,10 @@ until its services are healthy again. It is overdue if it has not come back in t
     const pairs = await store.read(airlockPrefix);
     const { groups, problems } = readGroups(pairs);
     // If a proxy hides the voters, the table only lacks the quorum among its reasons.
-    const voters = await votersOf(client, () => hasWaiters(groups), memberClients(session)).catch(() => []);
+    const voters = await votersOf(client, {
+      matter: () => hasWaiters(groups),
+      clientAt: memberClients(session),
+    }).catch(() => []);
     const around = {
       nowMs: Date.now(),
       pairs,

@@ -1,7 +1,7 @@
 /** The health checks of `service register`. Each resolves if the service is well, and rejects with the reason if not. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { connect } from "node:net";
+import { connect, type Socket } from "node:net";
 import { type FlagSpec, secretFlag, textFlag } from "../../../base/flags/flag-spec.js";
 import type { FlagValues } from "../../../base/flags/flag-values.js";
 import { pause } from "../../../base/timers.js";
@@ -19,7 +19,7 @@ export const checkFlags: readonly FlagSpec[] = [
 
 /** The end of a failed command's output that its reason has. */
 const outputCharactersMax = 200;
-/** A process that the command has left behind may keep the pipes open. */
+/** A process that the command has left behind may keep its output open. */
 const outputMsMax = 100;
 
 /** Errors: CliFailure. */
@@ -31,31 +31,45 @@ export function readCheck(flags: FlagValues): Check | undefined {
   return given.map(([name, make]) => make(flags.text(name)))[0];
 }
 
+/**
+ * Node.js gives a child sockets, which a command cannot open as /dev/stderr. So the command writes into a real pipe. Its status comes on
+ * descriptor 3, because the pipe stays open for a process that it leaves behind.
+ */
+const withPipe = '{ /bin/sh -c "$0" 3>&-; echo $? >&3; } 2>&1 | command -p cat 3>&-';
+
 /** Runs `command` in a shell. It must end with exit code 0. */
 function commandCheck(command: string): Check {
   return async (signal) => {
     // In a process group of its own, so that the end also reaches what the shell has started.
-    const shell = spawn("/bin/sh", ["-c", command], { detached: true, stdio: ["ignore", "pipe", "pipe"] });
+    const shell = spawn("/bin/sh", ["-c", withPipe, command], {
+      detached: true,
+      stdio: ["ignore", "pipe", "ignore", "pipe"],
+    });
+    const [, outputs, , statuses] = shell.stdio as unknown as readonly [null, Socket, null, Socket];
     const kill = (): void => {
-      if (shell.pid !== undefined && shell.exitCode === null) process.kill(-shell.pid, "SIGKILL");
+      if (shell.pid !== undefined && shell.exitCode === null && shell.signalCode === null)
+        process.kill(-shell.pid, "SIGKILL");
     };
     let output = "";
-    const pipes = [shell.stdout, shell.stderr];
-    for (const pipe of pipes)
-      pipe.setEncoding("utf8").on("data", (text: string) => {
-        output = (output + text).slice(-outputCharactersMax);
-      });
+    outputs.setEncoding("utf8").on("data", (text: string) => {
+      output = (output + text).slice(-outputCharactersMax);
+    });
     const closed = new AbortController();
-    shell.on("close", () => closed.abort());
+    outputs.on("close", () => closed.abort());
     signal.addEventListener("abort", kill);
     try {
-      const [exitCode, endedBy] = (await once(shell, "exit")) as [number | null, NodeJS.Signals | null];
-      if (exitCode === 0) return;
+      await once(shell, "spawn");
+      const [line] = await statuses.setEncoding("utf8").take(1).toArray();
+      if (line === "0\n") return;
       await pause(outputMsMax, closed.signal);
-      throw failure([endedBy ?? `exit status ${exitCode}`, output.trim()].filter(Boolean).join(": "));
+      throw failure(
+        [line === undefined ? "it was killed" : `exit status ${Number(line)}`, output.trim()]
+          .filter(Boolean)
+          .join(": "),
+      );
     } finally {
       signal.removeEventListener("abort", kill);
-      for (const pipe of pipes) pipe.destroy();
+      for (const part of [shell, outputs]) part.unref();
     }
   };
 }

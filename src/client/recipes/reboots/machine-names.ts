@@ -9,14 +9,15 @@ import { RecipeError } from "../recipe-error.js";
 const zincatiId = /^[\da-f]{32}$/;
 
 /**
- * Returns the name that the instances of the machine use, or `name` if it has none. Only a host name needs the records of all instances.
+ * Returns the name that the instances of the machine use, or `name` if it needs none. Undefined if only other machines have instances.
+ * Only a host name needs the records of all instances.
  * Errors: `RecipeError` bad-name if several machines have that host name; those of the store.
  */
 export async function machineNamed(
   name: string,
   store: RebootStore,
   voters: () => Promise<readonly Voter[]>,
-): Promise<string> {
+): Promise<string | undefined> {
   if (zincatiId.test(name)) return name;
   const pairs = await store.read(airlockPrefix);
   const { groups } = readGroups(pairs);
@@ -32,5 +33,5 @@ export async function machineNamed(
   if (machines.size === 1 || known.length === 0) return [...machines][0] ?? name;
   const member = (await voters()).find((voter) => voter.name === name);
   const id = member && machineId(member, pairs);
-  return known.find(({ machine }) => machine === id)?.machine ?? name;
+  return known.find(({ machine }) => machine === id)?.machine ?? (member && name);
 }

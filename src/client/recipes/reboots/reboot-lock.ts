@@ -1,13 +1,13 @@
 /** The reboot lock for programs that reboot their machine, or others. It shares its slots and its rules with FleetLock and `quorate reboot`. */
 import { shell } from "../../../base/text/printed-text.js";
 import { pause } from "../../../base/timers.js";
-import { cancelRequest, type LockSite, requestSlot, returnSlot } from "../../../fleet/lock.js";
+import { cancelRequest, type LockSite, requestSlot, returnSlot, takeSlotAway } from "../../../fleet/lock.js";
 import { thisMachine, timestampMs } from "../../../fleet/machine-ids.js";
-import { ConflictError, changeStore } from "../../../fleet/reboot-store.js";
+import { ConflictError } from "../../../fleet/reboot-store.js";
 import { defaultGroup, type Group, readGroup, readGroups } from "../../../fleet/rules/group.js";
 import { isMachineName } from "../../../fleet/rules/identity.js";
 import { mayRunMember } from "../../../fleet/rules/quorum.js";
-import { freeSlot } from "../../../fleet/rules/returns.js";
+import { detailed } from "../../../fleet/rules/reboot.js";
 import { airlockPrefix, type Pair, RebootDataError } from "../../../fleet/rules/semaphore.js";
 import { checkOptions } from "../../check-options.js";
 import { canceledBy, GrpcCode, unsentError } from "../../errors.js";
@@ -34,6 +34,8 @@ export interface RebootOptions extends CallOptions {
   readonly ignore?: readonly ("times" | "services" | "quorum")[] | undefined;
   /** Called with what the machine waits for, whenever that is of another kind. */
   readonly onWait?: ((reason: string) => void) | undefined;
+  /** Called if other machines have services, but none has the name in `machine`. It may be misspelled, and then nothing drains. */
+  readonly onWarning?: ((warning: Error) => void) | undefined;
 }
 
 export type RebootAnswer =
@@ -42,7 +44,7 @@ export type RebootAnswer =
 /** A group in which the machine had a slot. */
 export interface RebootReturn {
   readonly group: string;
-  /** The services that are not healthy yet, with the reasons. The slot is free as soon as they are. */
+  /** The services that are not healthy yet, with the reasons. Without `force`, the slot is free as soon as they are. */
   readonly awaited: readonly string[];
 }
 
@@ -52,6 +54,7 @@ export const askMs = 5_000;
 interface Wait {
   readonly reason: string;
   readonly text: string;
+  readonly detail?: string | undefined;
 }
 
 /**
@@ -97,7 +100,7 @@ export class RebootLock {
   tryLock(options: RebootOptions = {}): Promise<RebootAnswer> {
     return this.asking(options, async (ask) => {
       const wait = await ask();
-      return wait === undefined ? { mayReboot: true } : { mayReboot: false, reason: wait.text };
+      return wait === undefined ? { mayReboot: true } : { mayReboot: false, reason: detailed(wait) };
     });
   }
 
@@ -115,15 +118,11 @@ export class RebootLock {
       for (const { name, semaphore, waiters } of readGroups(await store.read(airlockPrefix)).groups) {
         const isHolder = semaphore.holders.includes(machine);
         if (!isHolder && !waiters.some(({ id }) => id === machine)) continue;
-        const site = this.site(name, call);
-        const free = (pairs: readonly Pair[]) => ({
-          change: freeSlot(site.group(pairs), machine, "freed", timestampMs()),
-          shortfalls: [],
-        });
-        const { shortfalls } = await (options.force
-          ? changeStore(store, airlockPrefix, free)
-          : returnSlot(site, machine));
-        if (isHolder) returns.push({ group: name, awaited: shortfalls.map(({ text }) => text) });
+        const { shortfalls } = await (options.force ? takeSlotAway : returnSlot)(
+          this.site(name, call),
+          machine,
+        );
+        if (isHolder) returns.push({ group: name, awaited: shortfalls.map(detailed) });
       }
       return returns;
     });
@@ -142,14 +141,14 @@ export class RebootLock {
     if (!Array.isArray(ignores) || !ignores.every((rule) => ["times", "services", "quorum"].includes(rule)))
       throw unsentError(GrpcCode.InvalidArgument, 'ignore is a list of "times", "services" and "quorum"');
     let shown = "";
-    const tell = ({ reason, text }: Wait): void => {
-      if (reason !== shown) onWait?.(text);
-      shown = reason;
+    const tell = (wait: Wait): void => {
+      if (wait.reason !== shown) onWait?.(detailed(wait));
+      shown = wait.reason;
     };
     return calling(options, async (call) => {
       let machine: string | undefined;
       const ask = async (): Promise<Wait | undefined> => {
-        machine ??= await this.machine(call);
+        machine ??= await this.machine(call, options.onWarning);
         return requestSlot(this.site(group, call), {
           machine,
           ignores,
@@ -168,12 +167,14 @@ export class RebootLock {
     });
   }
 
-  private async machine(call: CallOptions): Promise<string> {
-    const { client, options } = this;
-    if (options.machine === undefined) return thisMachine();
-    return machineNamed(options.machine, clusterStore(client, call), () =>
-      votersOf(client, () => false, undefined),
-    );
+  private async machine(call: CallOptions, onWarning?: RebootOptions["onWarning"]): Promise<string> {
+    const { client } = this;
+    const { machine: name } = this.options;
+    if (name === undefined) return thisMachine();
+    const voters = () => votersOf(client, { matter: () => false, call });
+    const machine = await machineNamed(name, clusterStore(client, call), voters);
+    if (machine === undefined) onWarning?.(new Error(`no service is registered on a machine named ${name}`));
+    return machine ?? name;
   }
 
   private site(name: string, call: CallOptions): LockSite {
@@ -185,7 +186,11 @@ export class RebootLock {
       // A client sees the machines only for a moment, so it takes no slot away.
       heldForMs: () => 0,
       voters: (machine, pairs) =>
-        votersOf(client, (voters) => mayRunMember(machine, voters, pairs), options.clientAt),
+        votersOf(client, {
+          matter: (voters) => mayRunMember(machine, voters, pairs),
+          clientAt: options.clientAt,
+          call,
+        }),
       async pause(ms) {
         await pause(ms, call.signal);
         if (call.signal?.aborted) throw canceledBy(call.signal);
