@@ -28,6 +28,15 @@ export function thisMachine(): string {
   return readMachineIds()?.zincati ?? hostname();
 }
 
+export function isZincatiId(machine: string): boolean {
+  return /^[\da-f]{32}$/.test(machine);
+}
+
+/** How people know the machine that a registrar names. A container has a host name of its own, so a name that was chosen is better. */
+export function hostNameOf(machine: string): string {
+  return isZincatiId(machine) ? hostname() : machine;
+}
+
 /** The wall clock of this machine, for the times that its records show. */
 export function timestampMs(): number {
   return Date.now();

@@ -1,5 +1,4 @@
 /** Services and reboots in the dashboard. If these fail, an operator misses a sick instance, or cannot tell what holds an update back. */
-import { hostname } from "node:os";
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
 import { RebootLock, Services } from "../../src/client/recipes/index.js";
@@ -36,7 +35,7 @@ test("an instance whose check fails stays listed once, with its host and its rea
   all.use(await wiki.register("wiki", "10.0.0.1:81", { machine: "a", ...checked }));
   const page = await dashboard.open("services");
   await row(page, /^shop 2 instances/)
-    .getByText(`10.0.0.2:80 on ${hostname()}`)
+    .getByText("10.0.0.2:80 on b")
     .waitFor();
   await row(page, /^wiki 1 instance/).waitFor();
 
@@ -111,10 +110,7 @@ test("a machine drains, reboots and does not recover, and the next one waits unt
 
   const stop = new AbortController();
   const draining = a!.lock({ signal: stop.signal }).catch(() => {});
-  await row(page, / a State drains for \d.*its instances leave discovery/)
-    .getByText(hostname())
-    .first()
-    .waitFor();
+  await row(page, / a State drains for \d.*its instances leave discovery/).waitFor();
   expect(recordReads).not.toEqual([]);
   const services = await dashboard.open("services");
   await row(services, /^api 1 of 2 healthy a\.example\.org:80 on \S+ draining for \d/).waitFor();
@@ -133,7 +129,7 @@ test("a machine drains, reboots and does not recover, and the next one waits unt
   await row(page, / a State recovers for \d.*api at a\.example\.org:80 is unhealthy/)
     .getByText(output)
     .waitFor();
-  await row(page, / b State waits for \d.*back but not healthy yet/).waitFor();
+  await row(page, / b State waits for \d.*not healthy again yet/).waitFor();
   await button(page, "Free…").click();
   const question = page.getByRole("dialog");
   await question.getByText("the same update may break the service there too").waitFor();

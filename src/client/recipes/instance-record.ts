@@ -1,5 +1,4 @@
 /** Keeps the record of an instance (fleet/rules/instances.ts). Readers do not need it, so a refusal is only a warning. */
-import { hostname } from "node:os";
 import { timestampMs } from "../../fleet/machine-ids.js";
 import { type InstanceRecord, instanceValue } from "../../fleet/rules/instances.js";
 import { ClosedError } from "../errors.js";
@@ -16,14 +15,14 @@ export class RecordKeeper {
 
   constructor(
     readonly keys: KeptKeys,
-    private readonly minimum: number,
+    private readonly fixed: Pick<InstanceRecord, "hostName" | "minimum">,
     private readonly onRefused: (error: Error) => void,
   ) {}
 
   /** Writes only a change. Errors: `QuorateClientError` that may pass. */
   async update({ state, reason }: Status, lease: KeptLease, signal: AbortSignal): Promise<void> {
     if (this.record?.state !== state || this.record.reason !== reason)
-      this.record = { hostName: hostname(), state, reason, sinceMs: timestampMs(), minimum: this.minimum };
+      this.record = { ...this.fixed, state, reason, sinceMs: timestampMs() };
     const value = instanceValue(this.record);
     if (this.keys.have([value]) || (this.refused?.value === value && this.refused.lease === lease)) return;
     const mayExist = this.keys.lease !== undefined;

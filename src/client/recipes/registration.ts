@@ -3,7 +3,7 @@
  * with what is there. It runs after each check, when its machine drains, after a lost lease, and when somebody else changes a key.
  */
 import { onAbort } from "../../base/async/on-abort.js";
-import { thisMachine } from "../../fleet/machine-ids.js";
+import { hostNameOf, thisMachine } from "../../fleet/machine-ids.js";
 import { isMachineName } from "../../fleet/rules/identity.js";
 import { instanceKey } from "../../fleet/rules/instances.js";
 import { ClosedError, canceledBy, GrpcCode, unsentError } from "../errors.js";
@@ -88,7 +88,11 @@ export class Registration implements AsyncDisposable {
       onChange,
     );
     const recordKey = instanceKey(service.toWellFormed(), machine, address);
-    this.record = new RecordKeeper(new KeptKeys(client, [recordKey], onChange), minHealthy, warn);
+    this.record = new RecordKeeper(
+      new KeptKeys(client, [recordKey], onChange),
+      { hostName: hostNameOf(machine), minimum: minHealthy },
+      warn,
+    );
   }
 
   /** Resolves after the first check and the first write. That write may fail unless the service is healthy. */

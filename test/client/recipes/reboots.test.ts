@@ -60,7 +60,7 @@ describe("an instance whose check fails", () => {
       address: "10.0.0.1:80",
       state: "unhealthy",
       machine: "host1",
-      hostName: hostname(),
+      hostName: "host1",
     });
     expect(shop!.unavailable![0]!.sinceMs).toBeGreaterThanOrEqual(startedMs);
     expect(await command("service list")).toMatch(
@@ -134,10 +134,8 @@ describe("a machine with a service", () => {
     expect((await zincati("pre-reboot", "host2")).value).not.toContain("no database");
     expect(await command("reboot lock host2")).toContain(reason);
     expect(await new RebootLock(client, { machine: "host3" }).tryLock()).toMatchObject({ mayReboot: false });
-    expect(await command("reboot status")).toMatch(
-      new RegExp(`${hostname()} \\[host1\\] +recovers .*${reason}`),
-    );
-    await expect.poll(metrics).toContain(`host="${hostname()}",problem="unhealthy",service="shop"}`);
+    expect(await command("reboot status")).toMatch(new RegExp(` host1 +recovers .*${reason}`));
+    await expect.poll(metrics).toContain('host="host1",problem="unhealthy",service="shop"}');
 
     // No machine says that it has recovered.
     problem = undefined;
@@ -168,7 +166,7 @@ describe("a machine with a service", () => {
 
   test("is known by its host name, unless several have it", async () => {
     const { command, host, resolved } = await startFleet();
-    const one = await host(1);
+    const one = await host(1, { machine: "1".repeat(32) });
     expect(await command(`reboot lock ${hostname()}`)).toContain("may reboot");
     expect(await resolved()).toBe("");
     await one.entry.close();
@@ -179,7 +177,7 @@ describe("a machine with a service", () => {
       /^freed the slot in group default\nalthough shop has not/,
     );
     expect(await command("reboot history")).toContain("was unlocked by a person, although shop has not");
-    await Promise.all([host(1), host(2)]);
+    for (const number of [1, 2]) await host(number, { machine: String(number).repeat(32) });
     expect(await command(`reboot lock ${hostname()}`)).toContain("2 machines have the host name");
     expect(await command("reboot lock host1.example")).toContain(
       "Warning: no service is registered on a machine named host1.example",

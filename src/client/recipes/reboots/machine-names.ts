@@ -1,12 +1,11 @@
 /** People name a machine by its host name or by its member, and its instances name it by its id. */
+import { isZincatiId } from "../../../fleet/machine-ids.js";
 import type { RebootStore } from "../../../fleet/reboot-store.js";
 import { readGroups } from "../../../fleet/rules/group.js";
 import { machineId, type Voter } from "../../../fleet/rules/quorum.js";
 import { airlockPrefix } from "../../../fleet/rules/semaphore.js";
 import { allInstances, instancesOn } from "../../../fleet/survey.js";
 import { RecipeError } from "../recipe-error.js";
-
-const zincatiId = /^[\da-f]{32}$/;
 
 /**
  * Returns the name that the instances of the machine use, or `name` if it needs none. Undefined if only other machines have instances.
@@ -18,7 +17,7 @@ export async function machineNamed(
   store: RebootStore,
   voters: () => Promise<readonly Voter[]>,
 ): Promise<string | undefined> {
-  if (zincatiId.test(name)) return name;
+  if (isZincatiId(name)) return name;
   const pairs = await store.read(airlockPrefix);
   const { groups } = readGroups(pairs);
   if (groups.some(({ semaphore }) => semaphore.holders.includes(name))) return name;
