@@ -204,7 +204,7 @@ describe("a machine that is back", () => {
   });
 
   test.each([
-    ["full", { slots: 0 }],
+    ["window", { slots: 0 }],
     ["window", { windows: ["Sun 00:00-01:00"] }],
     ["quorum", {}],
   ])(
@@ -219,6 +219,8 @@ describe("a machine that is back", () => {
       fleet.voters = ["a", "b", "c"].map((id) => ({ id, name: id, isUp: id !== "c", brokenLinks: [] }));
       for (const { id } of fleet.voters) fleet.put(machineKey(id), id);
       expect(fleet.take("a").refusal?.reason).toBe(reason);
+      expect(machinesOf(fleet.group, fleet.around)[0]?.reason).toContain("it cannot reboot again now");
+      expect(fleet.take("a", ["times", "quorum"]).refusal).toBeUndefined();
     },
   );
 
@@ -238,6 +240,17 @@ describe("a machine that is back", () => {
     end(fleet);
     expect(fleet.take("b").next).toBe("drain");
     expect([holders(fleet), fleet.group.reboots.map(({ machine }) => machine)]).toEqual([["b"], ["b"]]);
+  });
+
+  test("is overdue only if it does not report after its second reboot", () => {
+    const fleet = broken();
+    const stateAfterHours = (hours: number) => {
+      fleet.nowMs += hours * 3_600_000;
+      return machinesOf(fleet.group, fleet.around)[0]?.state;
+    };
+    expect(stateAfterHours(2)).toBe("recovers");
+    fleet.take("a");
+    expect([stateAfterHours(0.5), stateAfterHours(1)]).toEqual(["reboots", "overdue"]);
   });
 
   test("is not healthy by a record from before its reboot", () => {

@@ -1,11 +1,11 @@
 /** Groups of machines that reboot one after the other, by the rules of `quorate reboot`. */
 import { lagsOnFullDisk } from "../../../src/base/quorum.js";
 import { clusterStore } from "../../../src/client/recipes/reboots/cluster-store.js";
+import { takeSlotAway } from "../../../src/fleet/lock.js";
 import { changeStore } from "../../../src/fleet/reboot-store.js";
 import { changeSettings, deleteGroup } from "../../../src/fleet/rules/change-settings.js";
 import { type Group, type GroupSettings, readGroup, readGroups } from "../../../src/fleet/rules/group.js";
 import type { SlotContext } from "../../../src/fleet/rules/refusals.js";
-import { freeSlot as endReboot } from "../../../src/fleet/rules/returns.js";
 import { airlockFolder, airlockPrefix } from "../../../src/fleet/rules/semaphore.js";
 import { hasWaiters, type MachineStatus, machinesOf } from "../../../src/fleet/rules/status.js";
 import { currentWaiters } from "../../../src/fleet/rules/waiters.js";
@@ -61,10 +61,8 @@ async function surroundings(
 
 /** Errors: ConflictError, QuorateClientError. */
 export async function freeSlot(name: string, machine: string): Promise<void> {
-  await changeStore(store, airlockPrefix, (pairs) => {
-    const group = readGroup(name, pairs, undefined);
-    return { change: group && endReboot(group, machine, "freed", Date.now()) };
-  });
+  // A group that was deleted meanwhile has no holders.
+  await takeSlotAway({ store, group: (pairs) => readGroup(name, pairs, 0)!, nowMs: Date.now }, machine);
 }
 
 /** Errors: Error if the group exists; ConflictError, QuorateClientError. */

@@ -49,7 +49,7 @@ export function addZincatiSettings(draft: Draft, plan: Plan): void {
   checkPorts(plan);
   draft.set(
     zincatiFile,
-    `# For /etc/zincati/config.d/. Whoever has this URL can take and free reboot slots.
+    `# For /etc/zincati/config.d/. Whoever has this URL can drain any machine, and take and free its slot.
 [updates]
 strategy = "fleet_lock"
 

@@ -94,7 +94,7 @@ export function appSteps(draft: Draft, plan: Plan, name: string, { use, hasMore 
       (service) =>
         `resolve the service ${service}, and so read all keys that begin with ${quoted(`${service}/`)}`,
     ),
-    ...(reboots ? ["take and free the reboot slots of all machines"] : []),
+    ...(reboots ? ["drain any machine, and take and free its reboot slot"] : []),
     ...(hasMore ? [`do what it could before, which "quorate role get ${name}" lists`] : []),
   ];
   const folder = draft.pathOf(`apps/${name}`).replace(/^-/, "./-");

@@ -76,10 +76,12 @@ export function groupRefusals(
  * whenever another machine has just returned. One that is back asks for a new reboot, so a closed window and a group without slots stop it.
  */
 export function holderRefusals(group: Group, id: string, around: SlotContext): readonly Refusal[] {
-  const isClosed = ({ reason }: Refusal) =>
-    reason === "window" || (reason === "full" && group.semaphore.slots === 0);
-  const closed =
-    rebootOf(group, id)?.phase === "back" ? groupRefusals(group, id, around).filter(isClosed) : [];
+  const { semaphore } = group;
+  const window = groupRefusals(group, id, around).filter(({ reason }) => reason === "window");
+  // No slots are a window that never opens, so the same override applies.
+  const frozen =
+    semaphore.slots === 0 ? [{ reason: "window", text: fullText(group, id, around.nowMs) } as const] : [];
+  const closed = rebootOf(group, id)?.phase === "back" ? [...frozen, ...window] : [];
   return [...closed, ...harmsOf(id, around, []).filter(({ reason }) => reason !== "recovery")];
 }
 
@@ -98,14 +100,21 @@ export function expiredHolders(
   const { semaphore, settings } = group;
   if (!settings.freeOverdue || !isFull(semaphore)) return [];
   const needed = semaphore.holders.length - semaphore.slots + 1;
-  const expired = absentHolders(group).filter((id) => heldForMs(id) > settings.overdueMs);
+  // If a machine with a broken service lost its slot, a bad update would go on to the next one.
+  const expired = semaphore.holders.filter(
+    (id) => !rebootOf(group, id)?.isRecovering && heldForMs(id) > settings.overdueMs,
+  );
   return expired.length < needed ? [] : expired.slice(0, needed);
 }
 
 /** Machines that have not come back within the time that the group allows, by the wall clock. */
 export function overdueHolders(group: Group, nowMs: number): readonly string[] {
-  const { overdueMs } = group.settings;
-  return absentHolders(group).filter((id) => nowMs - (heldSinceMs(group, id) ?? nowMs) > overdueMs);
+  return group.semaphore.holders.filter((id) => {
+    const reboot = rebootOf(group, id);
+    // A second reboot has its own time.
+    const sinceMs = reboot?.isRecovering ? reboot.sinceMs : heldSinceMs(group, id);
+    return reboot?.phase !== "back" && nowMs - (sinceMs ?? nowMs) > group.settings.overdueMs;
+  });
 }
 
 /** Undefined if the machine holds no slot, or has no services. */
@@ -116,11 +125,6 @@ export function rebootOf({ semaphore, reboots }: Group, id: string): Reboot | un
 /** Formats a duration to the second in Go's format, which the flags accept: "1h2m3s". */
 export function roundedDuration(ms: number): string {
   return formatDurationMs(Math.max(0, Math.round(ms / 1_000)) * 1_000);
-}
-
-/** A machine that is back with a broken service is not overdue. If it lost its slot, a bad update would go on to the next one. */
-function absentHolders(group: Group): readonly string[] {
-  return group.semaphore.holders.filter((id) => !rebootOf(group, id)?.isRecovering);
 }
 
 function isFull({ slots, holders }: Semaphore): boolean {
@@ -140,7 +144,7 @@ function fullText(group: Group, id: string, nowMs: number): string {
     const reboot = rebootOf(group, holder);
     const name = reboot === undefined ? holder : labelOf(reboot);
     const heldMs = heldSinceMs(group, holder);
-    const state = reboot?.isRecovering ? ", not healthy again yet" : "";
+    const state = reboot?.phase === "back" ? ", not healthy again yet" : "";
     return heldMs === undefined ? name : `${name} (for ${roundedDuration(nowMs - heldMs)}${state})`;
   });
   const more = holders.length > shown.length ? ` and ${holders.length - shown.length} more` : "";

@@ -58,6 +58,8 @@ function holderStatus(group: Group, id: string, around: SlotContext): Omit<Machi
   if (reboot !== undefined && drain?.value === "draining") return { state: "drains", sinceMs };
   if (reboot?.phase === "back") {
     const reasons = shortfallsOf(reboot, around.instances).map(detailed);
+    const [refusal] = reasons.length === 0 ? [] : holderRefusals(group, id, around);
+    if (refusal !== undefined) reasons.push(`it cannot reboot again now: ${detailed(refusal)}`);
     return { state: "recovers", sinceMs: reboot.sinceMs, reason: reasons.join("; ") };
   }
   const state = overdueHolders(group, around.nowMs).includes(id) ? "overdue" : "reboots";

@@ -243,7 +243,7 @@ test("with authentication, requests need a user that may change the groups", asy
   expect(await ask(1, "pre-reboot", "a")).toEqual({
     status: 403,
     kind: "permission_denied",
-    value: "authentication is on, and this member has no --fleetlock-user",
+    value: "authentication is on, and this member has no --fleetlock-user or --fleetlock-secret-file",
   });
   expect(await ask(0, "pre-reboot", "a")).toMatchObject({ status: 403, kind: "permission_denied" });
   await command("role add fleet", root);

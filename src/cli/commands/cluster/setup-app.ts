@@ -34,7 +34,10 @@ It calls the cluster of the directory as root, and waits up to a minute for it, 
     listFlag("read", "prefixes of the keys that it only reads"),
     listFlag("registers", "services that it registers"),
     listFlag("resolves", 'services that it finds; it can read all keys that begin with such a name and "/"'),
-    switchFlag("reboots", 'it may use "quorate reboot", and so take and free the slot of any machine'),
+    switchFlag(
+      "reboots",
+      'it may use "quorate reboot", and so drain any machine, and take and free its slot',
+    ),
     switchFlag("json", "its certificates also log JSON calls in, as Patroni needs; never for an HTTP proxy"),
   ],
   run: inDirectory(async (context, draft) => {
