@@ -110,7 +110,7 @@ test("a machine drains, reboots and does not recover, and the next one waits unt
 
   const stop = new AbortController();
   const draining = a!.lock({ signal: stop.signal }).catch(() => {});
-  await row(page, / a State drains for \d.*its instances leave discovery/).waitFor();
+  await row(page, /\ba State drains for \d.*its instances leave discovery/).waitFor();
   expect(recordReads).not.toEqual([]);
   const services = await dashboard.open("services");
   await row(services, /^api 1 of 2 healthy a\.example\.org:80 on \S+ draining for \d/).waitFor();
@@ -126,10 +126,10 @@ test("a machine drains, reboots and does not recover, and the next one waits unt
   await using _broken = await register("a", failing);
   await a!.unlock();
   expect(await b!.tryLock()).toMatchObject({ mayReboot: false });
-  await row(page, / a State recovers for \d.*api at a\.example\.org:80 is unhealthy/)
+  await row(page, /\ba State recovers for \d.*api at a\.example\.org:80 is unhealthy/)
     .getByText(output)
     .waitFor();
-  await row(page, / b State waits for \d.*not healthy again yet/).waitFor();
+  await row(page, /\bb State waits for \d.*not healthy again yet/).waitFor();
   await button(page, "Free…").click();
   const question = page.getByRole("dialog");
   await question.getByText("the same update may break the service there too").waitFor();
@@ -137,5 +137,5 @@ test("a machine drains, reboots and does not recover, and the next one waits unt
   expect(await overflowing(page)).toEqual([]);
   await button(page, "Free the slot").click();
   await page.getByText("1 of 1 slots free").waitFor();
-  await row(page, / b State waits for \d.*the service api would have 0 healthy instances/).waitFor();
+  await row(page, /\bb State waits for \d.*the service api would have 0 healthy instances/).waitFor();
 });
