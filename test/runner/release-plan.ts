@@ -50,6 +50,9 @@ export const releasePlan: Plan = [
       packageTest([], ["release", "start"]),
       "the packages, the example manifests, and each day of a cluster with systemd or Compose work",
     ),
+  ],
+  // These use all the CPU time that they get, and would starve the clusters of the other stages.
+  [
     check(
       "release",
       packageTest(["release"]),
