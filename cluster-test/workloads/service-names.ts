@@ -87,7 +87,8 @@ export class ServiceNames implements Workload {
   }
 
   private register(client: QuorateClient, address: string): Promise<Registration> {
-    return servicesOf(client).register(this.name, address, { ttlSeconds });
+    // With logins, its user may write only the entries, as a role from before the records.
+    return servicesOf(client).register(this.name, address, { ttlSeconds, onWarning() {} });
   }
 
   private async watch(client: QuorateClient, name: string, signal: AbortSignal): Promise<void> {
