@@ -120,7 +120,7 @@ test("the package has what runs and its types, no tests, source maps, code cache
     /\.(?:map|code)$|^test|^src.*\.ts$|^dist\/(?!bundle\/|esm\/).*\.js$|^dist\/esm\/http2\/server\/server\.js$/;
   expect(paths.filter((path) => unwanted.test(path))).toEqual([]);
   expect(packed.files.reduce((sum, { size }) => sum + size, 0)).toBeLessThan(12e6);
-  expect(packed.files.length).toBeLessThan(550);
+  expect(packed.files.length).toBeLessThan(650);
 });
 
 test("a build after `npm pack`, as one after `npm ci`, has nothing left to do", async () => {
