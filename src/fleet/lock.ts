@@ -7,7 +7,7 @@ import { isHealthy } from "./rules/instances.js";
 import type { Voter } from "./rules/quorum.js";
 import { drainOf, type Guard, type Shortfall, shortfallsOf } from "./rules/reboot.js";
 import { groupRefusals, isIgnored, type Refusal, rebootOf, type SlotContext } from "./rules/refusals.js";
-import { cancelReboot, endFinished, freeSlot, reportBack } from "./rules/returns.js";
+import { cancelReboot, endFinished, freeSlot, type ReturnContext, reportBack } from "./rules/returns.js";
 import { airlockPrefix, type Pair } from "./rules/semaphore.js";
 import { endDrain, type Plan, takeSlot } from "./rules/slots.js";
 import { distinct, instancesAfter, instancesFor, instancesOf } from "./survey.js";
@@ -72,27 +72,28 @@ export interface Return {
 
 /** A machine reports that it has started. */
 export function returnSlot(site: GroupSite, machine: string): Promise<Return> {
-  return changeStore(site.store, airlockPrefix, async (pairs) => {
-    const group = site.group(pairs);
-    const reboot = rebootOf(group, machine);
-    const instances = reboot === undefined ? [] : await instancesOf(site.store, reboot);
-    return {
-      change: reportBack(group, machine, { nowMs: site.nowMs(), pairs, instances }),
-      wasHolder: group.semaphore.holders.includes(machine),
-      shortfalls: reboot === undefined || reboot.phase === "taken" ? [] : shortfallsOf(reboot, instances),
-    };
-  });
+  return endReboot(site, machine, (group, around) => reportBack(group, machine, around));
 }
 
 /** A person ends a machine's reboot. The result has the shortfalls that this has overridden. */
 export function takeSlotAway(site: GroupSite, machine: string): Promise<Return> {
+  return endReboot(site, machine, (group, { nowMs }, [first]) =>
+    freeSlot(group, machine, "freed", nowMs, first && `was unlocked by a person, although ${first.text}`),
+  );
+}
+
+function endReboot(
+  site: GroupSite,
+  machine: string,
+  decide: (group: Group, around: ReturnContext, shortfalls: readonly Shortfall[]) => Change | undefined,
+): Promise<Return> {
   return changeStore(site.store, airlockPrefix, async (pairs) => {
     const group = site.group(pairs);
     const reboot = rebootOf(group, machine);
     const isTold = reboot !== undefined && reboot.phase !== "taken";
-    const shortfalls = isTold ? shortfallsOf(reboot, await instancesOf(site.store, reboot)) : [];
-    const note = shortfalls[0] && `was unlocked by a person, although ${shortfalls[0].text}`;
-    const change = freeSlot(group, machine, "freed", site.nowMs(), note);
+    const instances = isTold ? await instancesOf(site.store, reboot) : [];
+    const shortfalls = isTold ? shortfallsOf(reboot, instances) : [];
+    const change = decide(group, { nowMs: site.nowMs(), pairs, instances }, shortfalls);
     return { change, wasHolder: group.semaphore.holders.includes(machine), shortfalls };
   });
 }

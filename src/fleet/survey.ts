@@ -2,6 +2,7 @@
  * Reads the records of instances that a question needs, and skips the others. So its cost grows with the number of services, and not with
  * that of the machines.
  */
+import { keyAfter } from "../base/collections/key-interval.js";
 import { rebootLimits } from "./limits.js";
 import type { RebootStore } from "./reboot-store.js";
 import {
@@ -122,13 +123,13 @@ async function* scan(
     const last = pairs.at(-1)!.key;
     const slash = last.indexOf("/", servicesPrefix.length);
     const later = slash < 0 ? undefined : skip?.(last, last.slice(0, slash + 1));
-    start = later ?? `${last}\0`;
+    start = later ?? keyAfter(last);
     limit = later === undefined ? Math.min(2 * limit, pageKeysMax) : pageKeysMin;
   }
 }
 
 /** "0" follows "/". */
-export function endOf(folder: string): string {
+function endOf(folder: string): string {
   return `${folder.slice(0, -1)}0`;
 }
 

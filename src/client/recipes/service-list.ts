@@ -62,13 +62,13 @@ interface ListDeps {
 /** Errors: `QuorateClientError`; PermissionDenied only if the user may read none of the keys. */
 export async function listServices(start: string, deps: ListDeps): Promise<readonly ListedService[]> {
   const reader = new PermittedReader(deps);
-  const entries = new Map<string, FoundEntry[]>();
+  const entries = new Map<string, LiveEntry[]>();
   for (const format of deps.formats) {
     const root = format.root(start);
     for (const { key, value } of root ? await reader.read(root, start ? format.selectors(start) : []) : []) {
       const name = format.nameOf(utf8Text(key));
       // Other keys may begin with the same text, so one that cannot be read is no mistake here.
-      const entry = name.startsWith(start) ? readOrSkip(format, value) : undefined;
+      const entry = name.startsWith(start) ? tryRead(format, utf8Text(value)) : undefined;
       if (entry !== undefined) entries.getOrInsert(name, []).push(entry);
     }
   }
@@ -90,10 +90,22 @@ export async function listServices(start: string, deps: ListDeps): Promise<reado
     .filter(({ instances, unavailable }) => instances.length > 0 || unavailable !== undefined);
 }
 
+/** A decoded entry; undefined if it holds something other than an address. */
+export type LiveEntry = FoundEntry | "unreadable" | undefined;
+
+export function tryRead(format: ServiceFormat, text: string): LiveEntry {
+  try {
+    return format.read(text);
+  } catch {
+    return "unreadable";
+  }
+}
+
 /** One instance for each address, with the details of all its entries, sorted by address. */
-export function mergeEntries(entries: Iterable<FoundEntry>): readonly ServiceInstance[] {
+export function mergeEntries(entries: Iterable<LiveEntry>): readonly ServiceInstance[] {
   const byAddress = new Map<string, ServiceInstance>();
   for (const entry of entries) {
+    if (entry === undefined || entry === "unreadable") continue;
     const address = addressText(entry);
     byAddress.set(address, { ...byAddress.get(address), ...entry, address });
   }
@@ -106,9 +118,7 @@ export function joined(
   found: readonly ServiceInstance[],
   records: readonly Instance[],
 ): ListedService {
-  const healthy = new Map(
-    records.filter(({ state }) => state === "healthy").map((one) => [one.address, one]),
-  );
+  const healthy = new Map(records.filter(isHealthy).map((one) => [one.address, one]));
   const instances = found.map((instance) => {
     const record = healthy.get(instance.address);
     return { ...instance, ...(record && healthOf(record)) };
@@ -137,14 +147,6 @@ function byItsAddress(a: { readonly address: string }, b: { readonly address: st
 
 function readRecord({ key, value, modRevision }: KeyValue): Instance | undefined {
   return readInstance({ key: utf8Text(key), value: utf8Text(value), modRevision: Number(modRevision) });
-}
-
-function readOrSkip(format: ServiceFormat, value: Uint8Array): FoundEntry | undefined {
-  try {
-    return format.read(utf8Text(value));
-  } catch {
-    return undefined;
-  }
 }
 
 /** A member refuses a range as a whole, so a restricted user must name the parts that it may read. */

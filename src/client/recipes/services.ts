@@ -19,7 +19,14 @@ import {
   type ServiceFormatName,
   serviceFormats,
 } from "./service-formats.js";
-import { type ListedService, listServices, mergeEntries, type ServiceInstance } from "./service-list.js";
+import {
+  type ListedService,
+  type LiveEntry,
+  listServices,
+  mergeEntries,
+  type ServiceInstance,
+  tryRead,
+} from "./service-list.js";
 import { withWaitLimit } from "./wait-limit.js";
 
 export interface ServicesOptions extends FormatOptions {
@@ -90,7 +97,7 @@ export class Services {
         return kvs.map((kv) => readEntry(format, kv, this.options.onUnreadable));
       }),
     );
-    return merge(found.flat());
+    return mergeEntries(found.flat());
   }
 
   /**
@@ -130,7 +137,7 @@ export class Services {
       const changes = new CopyChanges<LiveEntry>(copies, report);
       for (let shown: string | undefined; ;) {
         const startedMs = performance.now();
-        const instances = merge(changes.takeValues());
+        const instances = mergeEntries(changes.takeValues());
         const text = JSON.stringify(instances);
         const usedMs = performance.now() - startedMs;
         if (text !== shown) yield instances;
@@ -167,17 +174,6 @@ export class Services {
   }
 }
 
-/** A decoded entry; undefined if it holds something other than an address. */
-type LiveEntry = FoundEntry | "unreadable" | undefined;
-
-function tryRead(format: ServiceFormat, text: string): LiveEntry {
-  try {
-    return format.read(text);
-  } catch {
-    return "unreadable";
-  }
-}
-
 function readEntry(
   format: ServiceFormat,
   kv: KeyValue,
@@ -187,11 +183,4 @@ function readEntry(
   if (entry !== "unreadable") return entry;
   onUnreadable?.(utf8Text(kv.key));
   return undefined;
-}
-
-/** One instance for each address. */
-function merge(entries: Iterable<LiveEntry>): readonly ServiceInstance[] {
-  return mergeEntries(
-    Iterator.from(entries).filter((entry) => entry !== undefined && entry !== "unreadable"),
-  );
 }
